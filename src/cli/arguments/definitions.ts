@@ -1,6 +1,6 @@
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { type CommandLine, STACK_NAME } from "./command-line.ts";
-import { readPlatformSettings } from "./platform-options.ts";
+import { readInstallChoices } from "./platform-options.ts";
 
 /** Marks an option that may be repeated. It takes the place of the default. */
 export const REPEATED = Symbol("repeated");
@@ -495,7 +495,7 @@ export const COMMANDS = {
     description: "print the manifests and roles that run the agent in the cluster",
     options: [
       ["--image <image>", "the agent's container image"],
-      ["--rbac <roles>", "derived: what the manifests need; cluster: everything, once", "derived"],
+      ["--rbac <roles>", "derived (at first): what the manifests need; cluster: everything"],
       ["--ingress <class>", "add an Ingress of this class for agent.pageUrl; needs agent.auth"],
       ["--record-users", "add an admission policy, so that drift names the person who made it"],
       ["--run-as-user <id>", "the pod's user id and fsGroup; none lets OpenShift assign them"],
@@ -510,15 +510,13 @@ export const COMMANDS = {
         "an annotation for the Service; may be repeated",
         REPEATED,
       ],
+      ["--reset", "keep none of the installed agent's options"],
       EXTRA_REFS,
     ],
     read: (line) => ({
-      image: line.text("image"),
-      ingressClass: line.text("ingress"),
-      recordsUsers: line.has("recordUsers"),
-      platform: readPlatformSettings(line),
+      choices: readInstallChoices(line),
+      isReset: line.has("reset"),
       format: String(line.text("output")),
-      rbac: line.text("rbac") === "cluster" ? ("cluster" as const) : ("derived" as const),
       refs: line.list("ref"),
     }),
   },

@@ -1,12 +1,16 @@
-import type { PlatformSettings } from "../../core/config/install/manifests.ts";
+import type { InstallChoices } from "../../core/config/install/choices.ts";
 import { isLabelKey, isLabelValue, OWN_LABELS } from "../../core/config/values/labels.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { CommandLine } from "./command-line.ts";
 
-/** The options of `install` that fit the pod to a platform. */
-export function readPlatformSettings(line: CommandLine): PlatformSettings {
+/** The options of `install` that a later `install` keeps. */
+export function readInstallChoices(line: CommandLine): InstallChoices {
   const user = line.text("runAsUser");
   return {
+    image: line.text("image"),
+    rbac: (["cluster", "derived"] as const).find((each) => each === line.text("rbac")),
+    ingressClass: line.text("ingress"),
+    recordsUsers: line.has("recordUsers") || undefined,
     runAsUser: user === undefined || user === "none" ? user : Number(user),
     podLabels: Object.fromEntries(line.pairs("podLabel")),
     serviceAccountAnnotations: Object.fromEntries(line.pairs("serviceAccountAnnotation")),

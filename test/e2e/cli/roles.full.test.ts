@@ -118,6 +118,36 @@ describeReal("roles", () => {
     expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
   });
 
+  test("a commit with a new kind, or a new namespace, waits whole until install grants its rights", async () => {
+    const { workspace, run, runAsAgent, install } = await openInstallation();
+    const { namespace } = workspace;
+    const settings = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
+    const far = configMapManifest("far", {}, { namespace: await freshNamespace() });
+    await workspace.commit(manifestFiles(SETTINGS));
+    await install();
+    await runAsAgent("sync");
+    for (const [index, added] of [service("a"), ROLE, far].entries()) {
+      const [before, a] = [`${index + 1}`, `${index + 2}`];
+      await workspace.commit(manifestFiles(configMapManifest("settings", { a }), added));
+      expect(await runAsAgent("sync")).toMatchObject({ code: 1 });
+      expect((await run("status")).stdout).toContain("Run lockstep install and apply its output");
+      expect(await admin().get(settings)).toMatchObject({ data: { a: before } });
+      await install();
+      expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
+    }
+  });
+
+  test("install keeps what kubectl applied, but not what others have added", async () => {
+    const { workspace, install } = await openInstallation();
+    await workspace.commit(manifestFiles(SETTINGS));
+    const first = await install(
+      "--run-as-user none --pod-label a=1 --service-account-annotation b=2 --service-annotation c=3",
+    );
+    await kubectl(["-n", workspace.agentNamespace, "annotate", "service", "lockstep", "d=4"]);
+    // Only the first output begins with the agent's Namespace.
+    expect((await install()).stdout).toBe(first.stdout.replace(/^.*?---\n/s, ""));
+  });
+
   test("generated roles cover the commit that a rollback returns to", async () => {
     const { workspace, run, runAsAgent, install } = await openInstallation();
     const services = manifestFiles(service("a"));
@@ -132,7 +162,7 @@ describeReal("roles", () => {
     expect(await admin().get(id)).toBeDefined();
   });
 
-  test("--rbac cluster covers any later commit, and a later install without it revokes the cluster-wide rights", async () => {
+  test("--rbac cluster covers any later commit, and stays until --rbac derived revokes it", async () => {
     const { workspace, run, runAsAgent, install, isAgentAllowed } = await openInstallation();
     // The repository is still empty.
     expect((await install("--rbac cluster")).stderr).toContain("without a serviceAccount: shop");
@@ -144,7 +174,11 @@ describeReal("roles", () => {
       stdout: expect.stringContaining("cluster-wide rights"),
     });
 
-    expect((await install()).stderr).toContain("revokes the agent's cluster-wide rights");
+    expect((await install()).stderr).toMatch(/Kept from .* --rbac cluster/);
+    expect(await isAgentAllowed("get secrets -n default")).toBe(true);
+    expect((await install("--rbac derived")).stderr).toContain(
+      "revokes the agent's cluster-wide rights",
+    );
     await eventually(
       "the rights are revoked",
       async () => !(await isAgentAllowed("get secrets -n default")),

@@ -10,13 +10,7 @@ import {
 } from "../../../core/config/install/manifests.ts";
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
-import {
-  POLICY_KIND,
-  POLICY_VERSIONS,
-  type UserPolicySettings,
-} from "../../../core/config/install/user-policy.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
-import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
@@ -28,6 +22,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { withStacksByRef } from "./commits.ts";
+import { resolveOptions } from "./installed-choices.ts";
 import { clusterWideRoles, deriveRoles } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";
 
@@ -42,8 +37,8 @@ export async function printInstall(
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<number> {
-  const ingress = ingressSettingsOf(loaded.config, command.ingressClass);
-  if (!ingress.ok) return showValidationErrors(command, ingress.problems, commandContext);
+  const givenIngress = ingressSettingsOf(loaded.config, command.choices.ingressClass);
+  if (!givenIngress.ok) return showValidationErrors(command, givenIngress.problems, commandContext);
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
   const configFileResult = await commandContext.readConfig(command.config);
@@ -52,24 +47,25 @@ export async function printInstall(
   }
   const config = await adaptToWorkstation(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
-  const userPolicy = await readUserPolicySettings(command, config.agent.name, inspector.cluster);
-  if (!userPolicy.ok) return showValidationErrors(command, userPolicy.problems, commandContext);
+  const options = await resolveOptions(command, config, inspector.cluster);
+  if (!options.ok) return showValidationErrors(command, options.problems, commandContext);
+  const { choices, ingress, userPolicy, wasClusterWide } = options.value;
   const roles =
-    command.rbac === "cluster"
+    choices.rbac === "cluster"
       ? ({ ok: true, value: clusterWideRoles(config) } as const)
       : await withStacksByRef(config, commandContext, async (each) =>
-          deriveRoles(command.refs, each),
+          deriveRoles(command.refs, each, wasClusterWide),
         );
   if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
   const installation: Installation = {
+    ...choices,
     ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
-    image: command.image ?? `lockstep:${commandContext.version}`,
+    image: choices.image ?? `lockstep:${commandContext.version}`,
     rules: roles.value.rules,
-    ingress: ingress.value,
-    userPolicy: userPolicy.value,
-    ...command.platform,
+    ingress,
+    userPolicy,
   };
   const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
   commandContext.stdout(render(command, installation, missingNamespaces));
@@ -78,7 +74,8 @@ export async function printInstall(
     ...(context === undefined
       ? []
       : [`Generated for the context ${context}; apply it to that one.`]),
-    ...(command.image === undefined
+    ...options.value.notes,
+    ...(choices.image === undefined
       ? [`The image ${installation.image} is not published: build it, and name it with --image.`]
       : []),
     ...(config.agent.auth || isLoopback(config.agent.page.host)
@@ -101,26 +98,6 @@ export async function printInstall(
     ),
   );
   return EXIT_CODES.success;
-}
-
-const POLICY_NOT_SERVED: Problem = {
-  where: "--record-users",
-  what: "the cluster does not serve MutatingAdmissionPolicy",
-  expected:
-    "Kubernetes 1.36, or 1.34 with the API server's --feature-gates=MutatingAdmissionPolicy=true and --runtime-config=admissionregistration.k8s.io/v1beta1=true",
-};
-
-async function readUserPolicySettings(
-  { recordsUsers }: InstallCommand,
-  manager: string,
-  cluster: ClusterPort,
-): Promise<Parsed<UserPolicySettings | undefined>> {
-  if (!recordsUsers) return { ok: true, value: undefined };
-  for (const version of POLICY_VERSIONS) {
-    const served = await cluster.findKind({ ...POLICY_KIND, version });
-    if (served !== undefined) return { ok: true, value: { version, manager } };
-  }
-  return { ok: false, problems: [POLICY_NOT_SERVED] };
 }
 
 /**

@@ -1,22 +1,10 @@
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
-import { readOrElse } from "../../../agent/runtime/reads.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
-import {
-  type Installation,
-  installName,
-  roleName,
-} from "../../../core/config/install/manifests.ts";
-import {
-  EVERY_PERMISSION,
-  grantsEverything,
-  RBAC_GROUP,
-  rulesByNamespace,
-} from "../../../core/config/install/rbac.ts";
+import { type Installation } from "../../../core/config/install/manifests.ts";
+import { EVERY_PERMISSION, rulesByNamespace } from "../../../core/config/install/rbac.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
-import { listAt } from "../../../core/model/object/json.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
-import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { type StacksByRef } from "./commits.ts";
 import {
   findApiResources,
@@ -99,9 +87,9 @@ function describeReadFailures(contents: readonly StackContent[]): readonly strin
 export async function deriveRoles(
   refs: readonly string[],
   stacksByRef: StacksByRef,
+  revokesClusterRights: boolean,
 ): Promise<Parsed<Roles>> {
   const { config, context } = stacksByRef;
-  const inspector = await context.inspect(config);
   const stacks = await stacksByRef.list(refs);
   const removed = await readRemovedChildren(stacks, stacksByRef);
   async function read(stack: StackConfig) {
@@ -144,19 +132,8 @@ export async function deriveRoles(
       "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
     );
   }
-  if (!(await isInstalledClusterWide(config, inspector.cluster))) {
-    return { ok: true, value: { rules, namespaces, notes } };
-  }
-  notes.push("This revokes the agent's cluster-wide rights. To keep them, add --rbac cluster.");
+  if (!revokesClusterRights) return { ok: true, value: { rules, namespaces, notes } };
+  notes.push("This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.");
   // `kubectl apply` deletes nothing, so the ClusterRole (the key "") is printed even if it has no rules.
   return { ok: true, value: { rules: new Map([["", []], ...rules]), namespaces, notes } };
-}
-
-async function isInstalledClusterWide(config: AgentConfig, cluster: ClusterPort): Promise<boolean> {
-  const name = roleName({ name: installName(config), namespace: config.agent.namespace });
-  const id = { group: RBAC_GROUP, kind: "ClusterRole", namespace: "", name };
-  const ref = { id, apiVersion: `${RBAC_GROUP}/v1` };
-  // A user who may not read the ClusterRole could not apply an empty one either.
-  const role = await readOrElse(cluster, ref, { denied: () => undefined });
-  return role?.kind === "present" && grantsEverything(listAt(role.object, "rules"));
 }

@@ -38,7 +38,7 @@ export const CONFIG_MAP_SUFFIX = "-agent.config";
 export const CONFIG_KEY = "agent.config.yaml";
 
 /** The user of the image. */
-const DEFAULT_USER_ID = 65_532;
+export const DEFAULT_USER_ID = 65_532;
 
 /** The name of the agent's ServiceAccount, Deployment and Service, and its ConfigMap's prefix. */
 export function installName({ agent }: AgentConfig): string {
@@ -48,6 +48,11 @@ export function installName({ agent }: AgentConfig): string {
 /** The name of the agent's roles and bindings. */
 export function roleName({ name, namespace }: Pick<Installation, "name" | "namespace">): string {
   return `${name}-agent:${namespace}`;
+}
+
+/** The name of the policy and the binding of `--record-users`. */
+export function policyName({ name, namespace }: Pick<Installation, "name" | "namespace">): string {
+  return `${name}-users.${namespace}`;
 }
 
 export function credentialsName({ name }: Installation): string {
@@ -90,7 +95,7 @@ export function installationManifestsOf(install: Installation): readonly JsonObj
     ...(objectAt(config, "agent", "auth") ? userRolesOf(name, metadata.labels) : []),
     ...(install.ingress ? [ingressOf(metadata, install.ingress)] : []),
     ...(userPolicy
-      ? userPolicyOf({ name: `${name}-users.${namespace}`, labels: metadata.labels }, userPolicy)
+      ? userPolicyOf({ name: policyName(install), labels: metadata.labels }, userPolicy)
       : []),
     {
       apiVersion: "apps/v1",

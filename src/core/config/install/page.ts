@@ -82,7 +82,7 @@ export function ingressOf(
     kind: "Ingress",
     metadata,
     spec: {
-      ingressClassName: className,
+      ...(className !== "" && { ingressClassName: className }),
       tls: [{ hosts: [host], secretName: `${metadata.name}-tls` }],
       rules: [{ host, http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }],
     },

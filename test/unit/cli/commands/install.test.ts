@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   CHILD_LABELS,
   CHILD_SETTINGS_KEY,
@@ -160,4 +161,61 @@ test("--record-users fails on a cluster without MutatingAdmissionPolicy", async 
   const { code, stderr } = await runFakeCommand(fake, "install --record-users");
   expect(code).toBe(2);
   expect(stderr).toContain("--record-users: the cluster does not serve MutatingAdmissionPolicy");
+});
+
+const PUBLIC_PAGE = `cluster: { name: demo, connect: kubeconfig }
+agent: { namespace: agents, auth: {}, pageUrl: "https://lockstep.example" }
+stacks: [{ name: shop, namespace: shop, source: { url: "https://git.example/team/stack" } }]
+`;
+const OPTIONS =
+  "--image registry.example/lockstep:1 --rbac cluster --ingress nginx --run-as-user none --pod-label a=1 --service-account-annotation b=2 --service-annotation c=3 --record-users";
+
+/** Installs an agent with the options. `install` prints the next installation. */
+async function openInstalled(options: string) {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  async function install(flags = "", text = PUBLIC_PAGE) {
+    const files = { "agent.config.yaml": text };
+    return runFakeCommand(fake, `install -o json ${flags}`.trim(), { files });
+  }
+  const items: readonly JsonObject[] = JSON.parse((await install(options)).stdout).items;
+  for (const item of items) fake.cluster.put(item);
+  return { fake, install };
+}
+
+test("install keeps the options of the installed agent, and says so", async () => {
+  const { install } = await openInstalled(OPTIONS);
+  const { stdout, stderr } = await install();
+  expect(stdout).toBe((await install(`--reset ${OPTIONS}`)).stdout);
+  expect(stderr).toContain(`Kept from the installed agent (--reset keeps nothing): ${OPTIONS}\n`);
+});
+
+test("an option changes only its own choice", async () => {
+  const { install } = await openInstalled(OPTIONS);
+  const { stdout, stderr } = await install("--rbac derived --pod-label a=2");
+  expect(stdout).not.toMatch(/"verbs": \[\s*"\*"/);
+  expect(stdout).toContain('"a": "2"');
+  expect(stdout).toContain('"ingressClassName": "nginx"');
+  expect(stderr).toContain("No longer as in the installed agent: --rbac cluster --pod-label a=1");
+});
+
+test("--reset keeps nothing", async () => {
+  const { install } = await openInstalled(OPTIONS);
+  const { stdout, stderr } = await install("--reset");
+  expect(stdout).not.toMatch(/nginx|registry.example|"\*"/);
+  expect(stderr).toContain("revokes the agent's cluster-wide rights");
+});
+
+test("the Ingress is not kept once the page has no login", async () => {
+  const { install } = await openInstalled(OPTIONS);
+  const { code, stdout } = await install("", PUBLIC_PAGE.replace("auth: {}, ", ""));
+  expect(code).toBe(0);
+  expect(stdout).not.toContain("nginx");
+});
+
+test("neither a default nor the user's own Ingress counts as a choice", async () => {
+  const { fake, install } = await openInstalled("--image lockstep:0.4.0");
+  const metadata = { name: "lockstep", namespace: "agents" };
+  fake.cluster.put({ apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata });
+  expect((await install()).stderr).not.toContain("installed agent");
 });
