@@ -176,7 +176,7 @@ describeReal("init, check and install", () => {
     await editConfig({ schedule: "* * * * * *", secrets: { window: "0s" } });
     const check = await run("check");
     expect(check).toMatchObject({ code: 0 });
-    expect(check.stdout.match(/^\w+ +\w+/gm)).toEqual(
+    expect(check.stdout.match(/^(?!open )\w+ +\w+/gm)).toEqual(
       ["cluster", "git", "push", "manifests", "permissions"].map((each) => `ok      ${each}`),
     );
     const { code, stdout, stderr } = await run("install --image registry.example/lockstep:1");

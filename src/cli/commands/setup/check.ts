@@ -38,6 +38,7 @@ import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import { runAnalysisOnce } from "./analysis.ts";
 import { type StacksByRef, withStacksByRef } from "./commits.ts";
+import { findOpenDefaults, type OpenDefault } from "./open-defaults.ts";
 import {
   adaptToWorkstation,
   type CommitContent,
@@ -65,6 +66,12 @@ interface Finding {
   }[];
 }
 
+interface CheckDocument {
+  readonly checks: readonly Finding[];
+  /** They never change the exit code. */
+  readonly openDefaults: readonly OpenDefault[];
+}
+
 type CheckSubject = Pick<Finding, "check" | "stack">;
 type CheckResult = Omit<Finding, keyof CheckSubject>;
 
@@ -83,9 +90,9 @@ export async function checkSetup(
     checkAll(command, stacksByRef),
   );
   if (!result.ok) return showValidationErrors(command, result.problems, commandContext);
-  const checks = result.value;
-  showDocument(command, { checks }, commandContext, (_, { palette }) =>
-    paintLines(checks.flatMap(linesOf), palette),
+  const { checks, openDefaults } = result.value;
+  showDocument(command, result.value, commandContext, (_, { palette }) =>
+    paintLines([...checks.flatMap(linesOf), ...openDefaults.flatMap(linesOfDefault)], palette),
   );
   return Math.max(...checks.map(exitCodeOf));
 }
@@ -94,7 +101,7 @@ export async function checkSetup(
 async function checkAll(
   command: CheckCommand,
   stacksByRef: StacksByRef,
-): Promise<Parsed<readonly Finding[]>> {
+): Promise<Parsed<CheckDocument>> {
   const { config } = stacksByRef;
   const inspector = await stacksByRef.context.inspect(config);
   let allStacks = config.stacks;
@@ -114,7 +121,11 @@ async function checkAll(
     command,
     isClusterCheckOk ? (await stacksByRef.at(undefined)).failures : undefined,
   );
-  if (!selected.ok) return isClusterCheckOk ? selected : { ok: true, value: [clusterFinding] };
+  const openDefaults = findOpenDefaults(config, selected.ok ? selected.value : []);
+  function withFindings(findings: readonly Finding[]): Parsed<CheckDocument> {
+    return { ok: true, value: { checks: [clusterFinding, ...findings], openDefaults } };
+  }
+  if (!selected.ok) return isClusterCheckOk ? selected : withFindings([]);
   const { checks, contents } = await checkStacks(
     selected.value,
     command.refs,
@@ -122,16 +133,14 @@ async function checkAll(
     stacksByRef,
   );
   // The embedded cluster has no RBAC, so there are no permissions to check.
-  if (contents.length === 0 || config.cluster.connect === "embedded") {
-    return { ok: true, value: [clusterFinding, ...checks] };
-  }
+  if (contents.length === 0 || config.cluster.connect === "embedded") return withFindings(checks);
   const selectedNames = new Set(selected.value.map(({ name }) => name));
   const removedChildren = (await readRemovedChildren(allStacks, stacksByRef)).filter(({ stack }) =>
     selectedNames.has(rootNameOf(stack)),
   );
   const allContents = [...contents, ...removedChildren];
   const permissionFindings = await checkPermissions(command, allContents, stacksByRef);
-  return { ok: true, value: [clusterFinding, ...checks, ...permissionFindings] };
+  return withFindings([...checks, ...permissionFindings]);
 }
 
 /** Checks each stack's repository and, if the cluster is reachable, its manifests. */
@@ -410,5 +419,12 @@ function linesOf({ check, stack, result, message, missing = [] }: Finding): read
       `${check}${stack === undefined ? "" : ` (${stack})`}: ${first}`,
     ],
     ...[...more, ...rules].map((line) => [`        ${line}`]),
+  ];
+}
+
+function linesOfDefault({ stack, message, advice }: OpenDefault): readonly Line[] {
+  return [
+    [`open    default${stack === undefined ? "" : ` (${stack})`}: ${message}`],
+    [`        to close it, ${advice}`],
   ];
 }
