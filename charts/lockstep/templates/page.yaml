@@ -1,5 +1,5 @@
 {{- if include "lockstep.hasAuth" . }}
-{{- range $role, $verbs := dict "viewer" (list "get") "operator" (list "get" "sync" "rollback" "suspend" "resume" "hotfix" "restart" "retry") }}
+{{- range $role, $verbs := dict "viewer" (list "get") "operator" (list "get" "sync" "rollback" "suspend" "resume" "hotfix" "restart" "retry" "fetch") }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

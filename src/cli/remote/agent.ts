@@ -1,5 +1,5 @@
 import { pause } from "../../agent/runtime/timers.ts";
-import type { ActionVerb } from "../../core/config/access/verbs.ts";
+import type { Action } from "../../core/config/access/verbs.ts";
 import { ServerError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
@@ -101,7 +101,7 @@ export class RemoteAgent {
   }
 
   /** It is never repeated, because the first request may have taken effect. */
-  async act(stack: string, verb: ActionVerb, body: object): Promise<ActionResult> {
+  async act(stack: string, verb: Action, body: object): Promise<ActionResult> {
     const result = await this.send("POST", `${pathOf(stack)}/${verb}`, { body });
     if (textAt(result, "message") === undefined) throw this.#notOurs(200);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the agent sends this type

@@ -1,4 +1,4 @@
-import type { ActionVerb } from "../config/access/verbs.ts";
+import type { Action } from "../config/access/verbs.ts";
 import type { SourceRef } from "../config/git/ref.ts";
 import type { ForgeAddress } from "../config/values/forge-address.ts";
 import type { Mode } from "../model/base/mode.ts";
@@ -40,7 +40,7 @@ export interface PageStack extends FollowingStack {
   /** Where RBAC grants rights on the stack. */
   readonly namespace: string;
   /** What the visitor may do with it. */
-  readonly verbs?: readonly ActionVerb[] | undefined;
+  readonly verbs?: readonly Action[] | undefined;
   /** Set with `apply.manual`. */
   readonly isManual?: boolean;
   readonly mode: Mode;

@@ -10,7 +10,7 @@ const REVIEWS_MAX = 20;
 /** The stacks that get a button on a commit's page. One stack fetches for all that follow the same ref. */
 export async function findActionable(visitor: Visitor, trace: CommitTrace): Promise<string[]> {
   const { stacks } = visitor.read();
-  async function select(candidates: readonly PageStack[], verb: "sync" | "rollback") {
+  async function select(candidates: readonly PageStack[], verb: "fetch" | "rollback") {
     const first = candidates.slice(0, REVIEWS_MAX);
     const rights = await Promise.all(
       first.map(async ({ status }) =>
@@ -21,7 +21,7 @@ export async function findActionable(visitor: Visitor, trace: CommitTrace): Prom
   }
   if (trace.kind === "ambiguous") return [];
   if (trace.kind === "unknown") {
-    const allowed = await select(stacks, "sync");
+    const allowed = await select(stacks, "fetch");
     return uniqueBy(allowed, ({ source }) => JSON.stringify({ ...source, path: "" })).map(nameOf);
   }
   const names = new Set(

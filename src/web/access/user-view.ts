@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { LiveView } from "../../agent/manager/live-view.ts";
-import { ACTION_VERBS, type ActionVerb, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
+import { ACTION_VERBS, type Action, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
@@ -30,7 +30,7 @@ export class UserView implements Visitor {
   #visible: ReadonlyMap<string, string> = new Map();
   #concealment: Concealment;
   /** For the buttons only. */
-  readonly #verbs = new Map<string, readonly ActionVerb[]>();
+  readonly #verbs = new Map<string, readonly Action[]>();
   #last:
     | {
         readonly total: number;
@@ -117,7 +117,11 @@ export class UserView implements Visitor {
       const { namespace, pod: name } = right;
       return this.#rights.has({ group: "", resource: "pods/log", namespace, name, verb: "get" });
     }
-    if (right.kind === "stack") return this.#mayOnStack(right);
+    if (right.kind === "stack") {
+      // A sync includes a fetch.
+      const maySync = right.verb === "fetch" && (await this.may({ ...right, verb: "sync" }));
+      return maySync || this.#mayOnStack(right);
+    }
     const id = parseObjectId(right.id);
     const kind = id && (await this.#deps.cluster.findKind({ group: id.group, kind: id.kind }));
     if (id === undefined || kind === undefined) return false;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ACTION_VERBS, type Action, verbOf } from "../../core/config/access/verbs.ts";
+import { ACTION_VERBS, type Action } from "../../core/config/access/verbs.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import { mapLines } from "../../core/report/diff/plan-blocks.ts";
@@ -60,11 +60,11 @@ const STATUS_CODES: Readonly<Record<ActionResult["outcome"], number>> = {
 
 /** For each action, a page with a form, and the route that the form and programs post to. */
 export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
-  return [...ACTION_VERBS, "fetch" as const].flatMap((verb): readonly RouteEntry[] => [
+  return ACTION_VERBS.flatMap((verb): readonly RouteEntry[] => [
     {
       method: "GET",
       path: `/stacks/:stack/${verb}`,
-      needs: onStack("get", verbOf(verb)),
+      needs: onStack("get", verb),
       async handle(visit) {
         const { to, object, end, prune } = Object.fromEntries(visit.query);
         const body = { ...(to && { to }), ...(prune && { prune }) };
@@ -76,7 +76,7 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
     {
       method: "POST",
       path: `/api/stacks/:stack/${verb}`,
-      needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verbOf(verb), "get"),
+      needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verb, "get"),
       handle: async (visit) => perform(visit, verb, parseBody(visit), act),
     },
   ]);
@@ -146,7 +146,7 @@ async function perform(
     verb,
     user: visitor.user ?? "",
   };
-  const stackRight = { kind: "stack", verb: verbOf(verb), stack } as const;
+  const stackRight = { kind: "stack", verb, stack } as const;
   const { status, ...outcome } = await withStatusCode(
     act(request, async (reach) => visitor.may({ ...stackRight, reach })),
   );

@@ -1,5 +1,5 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
-import type { Action, ActionVerb } from "../../core/config/access/verbs.ts";
+import type { Action } from "../../core/config/access/verbs.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
@@ -91,7 +91,7 @@ export function renderButtons(
   const { status, verbs = [] } = stack;
   if (verbs.length === 0) return undefined;
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
-  const applies: Partial<Record<ActionVerb, boolean>> = {
+  const applies: Partial<Record<Action, boolean>> = {
     sync:
       needsApproval(stack) &&
       !isSuspended &&
@@ -108,9 +108,9 @@ export function renderButtons(
   };
   return html.div(
     { class: "actions" },
-    verbs.includes("sync") && renderFetchButton(status.name),
+    (verbs.includes("fetch") || verbs.includes("sync")) && renderFetchButton(status.name),
     verbs
-      .filter((verb) => !omitted.has(verb) && (applies[verb] ?? true))
+      .filter((verb) => verb !== "fetch" && !omitted.has(verb) && (applies[verb] ?? true))
       .map((verb) => formLink(stack, verb)),
     verbs.includes("sync") &&
       applies.sync === true &&
@@ -184,7 +184,7 @@ export function renderEndButton({ status, verbs }: PageStack, object: string): E
   );
 }
 
-export function formLink(stack: PageStack, verb: ActionVerb, query = ""): PageNode {
+export function formLink(stack: PageStack, verb: Action, query = ""): PageNode {
   const href = `${stackPath(stack.status.name)}/${verb}${query}`;
   const style = verb === findMainAction(stack) ? "button primary" : "button";
   return html.a({ class: style, href }, labelOf(verb, stack));

@@ -1,10 +1,10 @@
-import { ACTION_VERBS, type ActionVerb } from "../../core/config/access/verbs.ts";
+import { ACTION_VERBS, type Action } from "../../core/config/access/verbs.ts";
 import { listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { findLastRollout } from "./rollouts.ts";
 
 /** Of the advised actions, the one with the lowest number gets the main button. */
-const RANKS: Readonly<Record<ActionVerb, number | "never">> = {
+const RANKS: Readonly<Record<Action, number | "never">> = {
   // The waiting commit may be the fix, and the form shows its plan first.
   sync: 1,
   rollback: 2,
@@ -17,10 +17,11 @@ const RANKS: Readonly<Record<ActionVerb, number | "never">> = {
   suspend: "never",
   hotfix: "never",
   restart: "never",
+  fetch: "never",
 };
 
 /** The safe next step, if the page has a button for it. It follows the advice that `status` prints. */
-export function findMainAction(stack: PageStack): ActionVerb | undefined {
+export function findMainAction(stack: PageStack): Action | undefined {
   const { status } = stack;
   const { name, rollback, suspended } = status;
   if (rollback !== undefined || (suspended !== undefined && suspended.manual !== true)) {

@@ -1,4 +1,4 @@
-/** The verbs that change a stack. `confirm` allows a prune above the limit, or a reset. */
+/** What a user can ask for. `confirm` allows a prune above the limit, or a reset. `fetch` approves nothing. */
 export const ACTION_VERBS = [
   "sync",
   "rollback",
@@ -8,19 +8,13 @@ export const ACTION_VERBS = [
   "restart",
   "retry",
   "confirm",
+  "fetch",
 ] as const;
-export type ActionVerb = (typeof ACTION_VERBS)[number];
-export type StackVerb = "get" | ActionVerb;
-
-/** What a user can ask for. `fetch` is a sync without a plan, and has no verb of its own. */
-export type Action = ActionVerb | "fetch";
-
-export function verbOf(action: Action): ActionVerb {
-  return action === "fetch" ? "sync" : action;
-}
+export type Action = (typeof ACTION_VERBS)[number];
+export type StackVerb = "get" | Action;
 
 /** The verbs that do not reach a stack's descendants. */
-export const LOCAL_VERBS: readonly StackVerb[] = ["get", "hotfix", "restart", "retry"];
+export const LOCAL_VERBS: readonly StackVerb[] = ["get", "hotfix", "restart", "retry", "fetch"];
 
 /** The resource that RBAC rules name. No CRD defines it. */
 export const STACKS_RESOURCE = { group: "lockstep.dev", resource: "stacks" } as const;

@@ -8,7 +8,7 @@ export const ACTIONS_MAX = 10;
 /** What users asked for on the page or through its API, newest first. */
 export const actionsSchema = z.array(
   z.object({
-    /** One of `ACTION_VERBS`, or `fetch`. */
+    /** One of `ACTION_VERBS`. */
     verb: z.string(),
     user: z.string(),
     reason: z.string(),

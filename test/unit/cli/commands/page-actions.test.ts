@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { ActionVerb } from "../../../../src/core/config/access/verbs.ts";
+import type { Action } from "../../../../src/core/config/access/verbs.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { child, PARENT, WITHOUT_DB } from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -20,12 +20,7 @@ async function runPageOn(role: string, files: Parameters<typeof runParent>[0], s
   if (role === "standby") await replica.install({ prod: agent.prod });
   const actions = await openPageActions(agent, replica.manager);
   /** Acts on `prod` with rights in these namespaces. The empty one stands for the cluster. */
-  async function act(
-    verb: ActionVerb,
-    namespaces: readonly string[],
-    plan?: string,
-    command?: object,
-  ) {
+  async function act(verb: Action, namespaces: readonly string[], plan?: string, command?: object) {
     const result = actions(
       { stack: "prod", verb, user: "alice", reason: "", isPreview: false, plan, command },
       async (stacks) => stacks.every(({ namespace }) => namespaces.includes(namespace)),
@@ -34,7 +29,7 @@ async function runPageOn(role: string, files: Parameters<typeof runParent>[0], s
     return result;
   }
   /** Checks that both requests are denied without the right in `payroll`. @returns the outcome with it. */
-  async function actOnlyWithPayroll(verb: ActionVerb): Promise<string> {
+  async function actOnlyWithPayroll(verb: Action): Promise<string> {
     expect(await act(verb, ["shop"])).toEqual({ outcome: "denied", message: "" });
     const { plan, outcome } = await act(verb, ["shop", "payroll"]);
     expect(outcome).toBe("planned");

@@ -128,3 +128,13 @@ test("a long list is reviewed four at a time, and ten of its denials again in 15
   await rights.findDenied(stacks, "get");
   expect(world.counts).toHaveLength(10);
 });
+
+test.each([
+  ["fetch", "fetch", true],
+  ["sync", "fetch", true],
+  ["get", "fetch", false],
+  ["fetch", "sync", false],
+] as const)("the verb %s allows %s: %s", async (granted, verb, expected) => {
+  const { user } = await openView((each) => each.verb === granted, stackOf("a", "cart"));
+  expect(await user.may({ kind: "stack", stack: "a", verb })).toBe(expected);
+});
