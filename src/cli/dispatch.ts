@@ -22,6 +22,7 @@ import { explainLocalOnly } from "./remote/links.ts";
 type RunnableCommand = Exclude<Command, { readonly text: string }>;
 
 /** The commands that find child stacks themselves, or need none. */
+type ServerOnlyName = "login" | "logout" | "fetch";
 type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
 /**
@@ -54,7 +55,10 @@ export async function runCommand(
       ? (await import("./remote/commands.ts")).runOnServer(command, server, context)
       : showValidationErrors(command, [explainLocalOnly(command, server)], context);
   }
-  invariant(command.name !== "login" && command.name !== "logout", "a login needs a server");
+  invariant(
+    command.name !== "login" && command.name !== "logout" && command.name !== "fetch",
+    "the command needs a server",
+  );
   return runLocally(command, context);
 }
 
@@ -71,7 +75,7 @@ function isServerCommand(command: Command): command is CommandOf<(typeof SERVER_
 }
 
 async function runLocally(
-  command: Exclude<RunnableCommand, CommandOf<"login" | "logout">>,
+  command: Exclude<RunnableCommand, CommandOf<ServerOnlyName>>,
   context: CommandContext,
 ): Promise<number> {
   if (command.name === "demo") {
@@ -111,7 +115,7 @@ async function runLocally(
 
 type StackCommandName = Exclude<
   RunnableCommand["name"],
-  ConfigCommand["name"] | "demo" | "explain" | "fleet" | "init" | "validate" | "login" | "logout"
+  ConfigCommand["name"] | "demo" | "explain" | "fleet" | "init" | "validate" | ServerOnlyName
 >;
 
 /** The commands that run on the selected stacks. Each is loaded when it is used, so that an agent holds none. */

@@ -122,6 +122,10 @@ export const COMMANDS = {
       timeoutMs: line.timeoutMs,
     }),
   },
+  fetch: {
+    ...ON_REQUIRED_STACK,
+    description: "make the agent at --server fetch now, without approving anything",
+  },
   plan: {
     ...ON_STACK_OR_SOURCE,
     description: "show what a sync would do, without writing anything",

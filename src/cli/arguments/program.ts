@@ -26,7 +26,7 @@ const DEFINITIONS = {
 
 /** The headings of the help and their commands, in its order. A command that is not here does not exist. */
 const GROUPS: Readonly<Record<string, readonly (keyof typeof DEFINITIONS)[]>> = {
-  "Every day:": ["status", "plan", "sync", "wait", "history", "validate", "explain"],
+  "Every day:": ["status", "plan", "sync", "fetch", "wait", "history", "validate", "explain"],
   "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry"],
   "Look closer:": ["drift", "blame", "graph", "consumers", "fleet"],
   "Change what Lockstep manages:": ["switch", "adopt", "release", "disown"],

@@ -10,6 +10,7 @@ export const SERVER_COMMANDS = [
   "graph",
   "wait",
   "sync",
+  "fetch",
   "rollback",
   "suspend",
   "resume",
@@ -89,6 +90,10 @@ function findProblemsWithoutServer(line: CommandLine): readonly Problem[] {
   if (isLoginCommand(line)) {
     const what = `${line.name} is missing the argument <url>`;
     return [{ where: "arguments", what, expected: `${line.name} <url>, or LOCKSTEP_SERVER` }];
+  }
+  if (line.name === "fetch") {
+    const expected = "--server <url>, or LOCKSTEP_SERVER";
+    return [{ where: "arguments", what: "fetch needs the status page of an agent", expected }];
   }
   if (SERVER_COMMANDS.some((name) => name === line.name)) {
     return line.reject(["caFile"], "needs --server", "--server <url>, or LOCKSTEP_SERVER");

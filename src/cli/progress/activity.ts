@@ -17,6 +17,7 @@ const ACTIVITIES: Readonly<
   fleet: "Reading the clusters' reports",
   graph: "Reading the manifests",
   history: "Reading the history",
+  fetch: "Fetching",
   hotfix: "Updating the hot-fix",
   init: "Reading the repository",
   install: "Generating the manifests",

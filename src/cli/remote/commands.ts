@@ -17,6 +17,7 @@ import { EXIT_CODES } from "../output/exit-code.ts";
 import { canAsk } from "../output/question.ts";
 import { renderHistory } from "../status/history.ts";
 import { RemoteAgent, type RemoteRun } from "./agent.ts";
+import { requestFetch } from "./fetch.ts";
 import { renderLogLinks } from "./links.ts";
 import { logIn, logOut } from "./login.ts";
 import { showGraph, showPlan } from "./previews.ts";
@@ -35,6 +36,7 @@ const REMOTE_HANDLERS: { [Name in RemoteName]: (run: RemoteRun<Name>) => Promise
   graph: showGraph,
   wait,
   sync,
+  fetch: requestFetch,
   rollback: rollBack,
   suspend: suspendOrResume,
   resume: async (run) => (run.command.endsNeedless ? resumeNeedless(run) : suspendOrResume(run)),

@@ -6,7 +6,7 @@ export async function readSelection(
   {
     agent,
     command,
-  }: RemoteRun<"plan" | "wait" | "sync" | "rollback" | "suspend" | "resume" | "retry">,
+  }: RemoteRun<"plan" | "wait" | "sync" | "fetch" | "rollback" | "suspend" | "resume" | "retry">,
   signal?: AbortSignal,
 ): Promise<Parsed<readonly string[]>> {
   const { name, stack, namespace } = command;

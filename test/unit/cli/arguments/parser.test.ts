@@ -19,7 +19,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "status, plan, sync, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
+  "status, plan, sync, fetch, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
 
 describe("a valid command line", () => {
   test.each([
@@ -234,6 +234,7 @@ test.each([
   ],
   ["install --service-annotation =a", '--service-annotation: invalid annotation "=a"'],
   ["install --service-account-annotation a", "--service-account-annotation: invalid annotation"],
+  ["fetch shop", "fetch needs the status page of an agent"],
   ["install --rbac all", '--rbac: invalid value "all"'],
   ["install --rbac cluster --ref topic", "--ref: cannot be combined with --rbac cluster"],
   ["check --ref=", "--ref: is empty"],
@@ -275,6 +276,7 @@ Every day:
   status [stack]              show the state of each stack
   plan [options] [target]     show what a sync would do, without writing anything
   sync [options] [target]     sync once and wait until every object is ready or cannot progress
+  fetch [stack]               make the agent at --server fetch now, without approving anything
   wait [options] [stack]      wait until a commit or a descendant of it is rolled out
   history [options] [stack]   list the rollouts of each stack, and its last good commit
   validate [options] [path]   check the configuration and the manifests; needs no cluster
@@ -382,7 +384,7 @@ function parse(name: string, ...words: readonly string[]): Parsed<Command> {
 describe("a stack as the argument or as --stack", () => {
   /** The commands whose argument is something else, or that have none. */
   const OTHERS =
-    "fleet blame consumers hotfix restart login logout disown explain cluster demo init install".split(
+    "fetch fleet blame consumers hotfix restart login logout disown explain cluster demo init install".split(
       " ",
     );
   /** Their argument may also be a folder, which only the command can tell. */

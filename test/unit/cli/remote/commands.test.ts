@@ -210,3 +210,20 @@ test("status links to the log of a failing pod", () => {
     `log of Deployment/shop/web: ${SERVER}/stacks/shop/log?id=Deployment.apps%2Fshop%2Fweb\n`,
   );
 });
+
+test("fetch finds the new commit of a manual stack, and approves nothing", async () => {
+  const { agent, run } = await openTerminal();
+  const commit = agent.commit({ "web/d.yaml": configMapText("d", "1") });
+  const { code, stdout } = await run("fetch web -o json");
+  expect(code).toBe(0);
+  expect(JSON.parse(stdout)).toMatchObject({ name: "web", commit });
+  await agent.clock.advance(10_000);
+  expect(agent.stackOf("web").status.approval).toBeDefined();
+  expect(agent.cluster.writes()).not.toContain("apply ConfigMap/shop/d");
+});
+
+test("fetch fails while Git is down", async () => {
+  const { agent, run } = await openTerminal();
+  agent.repository("prod").error = new SourceError("unreachable", "Git is down");
+  await expect(run("fetch web")).rejects.toThrow(/cannot fetch: .*Git is down/);
+});
