@@ -2,7 +2,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
+import { findOpenDefaults } from "../../../src/cli/commands/setup/open-defaults.ts";
 import { flattenKeys, readConfigKeys, writtenDefault } from "../../../src/cli/explain/keys.ts";
+import { findPodProblems } from "../../../src/core/config/install/pod-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
@@ -67,6 +69,15 @@ test.each([["agent.config.yaml", read("agent.config.yaml")] as const, ...EXAMPLE
     expect(editorSchema.safeParse(config).error).toBeUndefined();
   },
 );
+
+test("the production configuration is whole, fits a pod, and leaves open only what pull requests need", () => {
+  const code = codeBlocks("docs/install.md", "yaml").find((each) => each.includes("onFailure"));
+  const parsed = parseConfig(code ?? "", "agent.config.yaml");
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
+  const { config } = parsed.value;
+  expect(findPodProblems(config)).toEqual([]);
+  expect(findOpenDefaults(config, config.stacks).map(({ key }) => key)).toEqual(["reports.values"]);
+});
 
 test.each([
   "mdoe: observe",
