@@ -45,6 +45,7 @@ import { ParentFeed } from "./parent-feed.ts";
 import { FIRST_RECORD, type ParentRecord, pinFor } from "./parent-record.ts";
 import { explainKeptByRename, findPredecessors } from "./predecessors.ts";
 import { findMoveWaits, findNewData, type NewData } from "./probable-moves.ts";
+import { ProjectRelatives } from "./project-relatives.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -66,6 +67,7 @@ export class ChildStacks {
   /** Await it where thousands of children may resume at once. */
   readonly takeTurn = takeTurnsInGroups();
   readonly starting: StartingRelatives;
+  readonly projects: ProjectRelatives;
   readonly #feeds = new Map<string, ParentFeed>();
   readonly #memos = new Memos();
   /** A parent summarizes all its children whenever one of them changes. */
@@ -105,6 +107,7 @@ export class ChildStacks {
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
     this.starting = new StartingRelatives(this.#lookup);
+    this.projects = new ProjectRelatives(this.#lookup, this.starting);
   }
 
   /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
@@ -134,10 +137,7 @@ export class ChildStacks {
       memos: this.#memos,
       previous: this.#tree,
       isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
-      hasNeverRun: ({ name }) => {
-        const { state } = this.#lookup.recordOf(name);
-        return state?.content.revision === "" && state.rollouts.length === 0;
-      },
+      isAdmitted: (declaration) => this.projects.isAdmitted(declaration),
       liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
       declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
       isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
@@ -333,11 +333,20 @@ export class ChildStacks {
           await this.#prepareInputs({ agentNamespace, config, ports }, stack);
           this.#updateStates([config.name]);
         }
-        const isUpgradeAwaited = this.#stateWatch?.mayAwaitUpgrade !== false;
-        await this.feedOf(config.name).publish(stack, ports, isUpgradeAwaited);
-        background.watch(this.starting.search(this.#listNewApplications(config), ports));
+        await this.#publish(stack);
       },
     };
+  }
+
+  async #publish(stack: RunningStack): Promise<void> {
+    const { background, config, ports } = stack.setup;
+    const { state, tip } = stack.source.target;
+    await this.feedOf(config.name).publish(stack, ports, {
+      isUpgradeAwaited: this.#stateWatch?.mayAwaitUpgrade !== false,
+      searchChanges: async (files) => this.starting.searchChanges(config, files, ports),
+    });
+    if (state !== "pending") this.projects.onPublished(config.name, stack, tip.commit);
+    background.watch(this.starting.search(this.#listNewApplications(config), ports, true));
   }
 
   /**

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import type { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
@@ -36,6 +37,13 @@ const FETCH_WAIT_MS = 120_000;
  */
 const DELAY_MS = 2_000;
 
+interface PublishOptions {
+  /** Whether a child may need `changedSinceUpgrade`, which costs a render. */
+  readonly isUpgradeAwaited: boolean;
+  /** Is awaited before any child gets the commit. */
+  readonly searchChanges: (files: TreeChanges) => Promise<void>;
+}
+
 /**
  * Holds a parent's newest record. Only the parent replaces it. A child that needs a newer one wakes a loop of
  * the parent, and waits.
@@ -48,6 +56,8 @@ export class ParentFeed {
   readonly #onDeclarationsChanged: (previous: ParentRecord) => void;
   readonly #ahead = new AheadTracker();
   #record = FIRST_RECORD;
+  /** The tip at which provisional declarations were last withdrawn. */
+  #withdrawnAt: string | undefined;
   /** The children that were refused a commit. */
   readonly #heldChildren = new Set<string>();
   /** The descendants that wait for a commit which the parent has fetched, but not published. */
@@ -188,39 +198,44 @@ export class ParentFeed {
     this.#unchanged = new Map(entries);
   }
 
-  /**
-   * Call it after each activation of the parent. Calls must not overlap.
-   * @param isUpgradeAwaited Whether a child may need `changedSinceUpgrade`, which costs a render.
-   */
+  /** Call it after each activation of the parent. Calls must not overlap. */
   async publish(
     parent: RunningStack,
     { source }: StackSetup["ports"],
-    isUpgradeAwaited: boolean,
+    { isUpgradeAwaited, searchChanges }: PublishOptions,
   ): Promise<void> {
     const { active, pins } = parent.source;
     const { target: own } = parent.source;
-    const ahead = await this.#ahead.update(parent, this.#given);
+    const withdrawal = this.#findWithdrawal(parent);
+    const ahead = await this.#ahead.update(parent, { ...this.#given, ...withdrawal });
     const target = targetForChildren(own, ahead !== undefined);
     const { commit } = target;
     const previous = this.#record;
     const isNew = isNewCommit(previous, target);
     const changes = isNew ? await readChanges(previous.commit, commit, source) : undefined;
+    if (changes !== undefined) await searchChanges(changes.files);
     const changedSinceUpgrade =
       active && (await pins.upgradeHold.findChangedChildren(active, isUpgradeAwaited));
     if (this.#family.running(this.#name) !== parent || parent.source.active !== active) return;
     const untouched = isNew ? findUntouched(this.#name, changes, this.#family) : undefined;
-    const record = nextRecord(previous, {
-      target,
-      declarations: parent.source.held.declarations ?? active?.declarations,
-      environments: parent.environments?.publish(previous.declarations),
-      staysAt: untouched ?? previous.staysAt,
-      ahead,
-      ownCommit: own.commit,
-      overrides: ahead ? undefined : findWindowOverrides(this.#name, parent, this.#family),
-    });
+    const record = nextRecord(
+      { ...previous, ...withdrawal },
+      {
+        target,
+        declarations: parent.source.held.declarations ?? active?.declarations,
+        environments: parent.environments?.publish(previous.declarations),
+        staysAt: untouched ?? previous.staysAt,
+        ahead,
+        ownCommit: own.commit,
+        overrides: ahead ? undefined : findWindowOverrides(this.#name, parent, this.#family),
+      },
+    );
     this.#recordUnchanged(previous, record);
+    if (withdrawal !== undefined) this.#withdrawnAt = own.tip.commit;
+    const isProvisional = withdrawal === undefined && this.#checkProject(parent, record);
     this.#record = {
       ...record,
+      isProvisional,
       changedSinceUpgrade,
       exemptFromUpgradeHold: pins.upgradeHold.exemptChildren,
       state: this.#record.state,
@@ -229,6 +244,33 @@ export class ParentFeed {
     if (keys.some((key) => record[key] !== previous[key])) this.#onDeclarationsChanged(previous);
     this.#wakeChildren(previous, untouched);
     this.#endDelay(parent);
+  }
+
+  /** Call it when the parent's project has admitted it. @returns whether the record was provisional. */
+  confirm(): boolean {
+    if (this.#record.isProvisional !== true) return false;
+    this.#record = { ...this.#record, isProvisional: false };
+    return true;
+  }
+
+  /** @returns whether the parent's project has yet to admit the record's declarations. */
+  #checkProject(parent: RunningStack, { declarations }: ParentRecord): boolean {
+    const { children = [], toolObjects = [] } = declarations ?? {};
+    const hasChildren = this.#family.tree().children.get(this.#name)?.stacks.length;
+    if (children.length + toolObjects.length === 0 && !hasChildren) return false;
+    const isHeld = parent.projectHold.check() !== undefined && !hasInvalidDeclaration(parent);
+    const isNew = declarations !== this.#record.declarations;
+    return (isHeld && isNew) || this.#record.isProvisional === true;
+  }
+
+  /**
+   * A rejected Application returns to the declarations of its recorded revision. It does so once for each
+   * tip, because the project that rejects it may go with them.
+   */
+  #findWithdrawal(parent: RunningStack): { readonly declarations: undefined } | undefined {
+    const isRejected = this.#record.isProvisional === true && hasInvalidDeclaration(parent);
+    const isFirstTime = this.#withdrawnAt !== parent.source.tip;
+    return isRejected && isFirstTime ? { declarations: undefined } : undefined;
   }
 
   get #given(): Parameters<AheadTracker["update"]>[1] {
@@ -328,6 +370,10 @@ export class ParentFeed {
   #requeue(stacks: Iterable<string>): void {
     for (const name of stacks) this.#family.running(name)?.queue.requestPass();
   }
+}
+
+function hasInvalidDeclaration({ setup }: RunningStack): boolean {
+  return setup.config.parent?.invalid !== undefined;
 }
 
 /** Labels are no setting of a child, so nothing else makes it update them in its status. */

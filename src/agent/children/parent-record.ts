@@ -51,6 +51,8 @@ export interface ParentRecord {
   /** A newer tip that the parent cannot pass on, or else empty. */
   readonly rejectedTip: string;
   readonly declarations: Declarations | undefined;
+  /** Whether the parent's AppProject may yet reject the Application that has these declarations. */
+  readonly isProvisional?: boolean;
   /** Whether the parent has read a revision, has failed to, or waits for a window without one. */
   readonly hasFirstResult: boolean;
   /** Whether the parent has no declarations because its source has failed, or its first fetch hangs. */

@@ -36,7 +36,8 @@ export function summarizePlan({ orphans, revision }: Plan, snapshot: Snapshot): 
 
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
-  readonly setup: Pick<StackSetup, "rules">;
+  readonly setup: Pick<StackSetup, "background" | "config" | "ports" | "rules">;
+  readonly projectHold: { check(): object | undefined };
   readonly source: SourceTracker;
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;

@@ -1,18 +1,16 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isPlainFolder, mayDeclare } from "../../core/config/children/plain-folders.ts";
+import { isPlainFolder } from "../../core/config/children/plain-folders.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
-import {
-  ancestorsOf,
-  normalizeFolder,
-  type TreeEntry,
-} from "../../core/manifests/files/source-tree.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { entriesInFootprint, type TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { Index } from "../../core/model/base/collections.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import { TimeSlices } from "../runtime/turns.ts";
+import { FileSearch } from "./file-search.ts";
 import { commitFor } from "./parent-record.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
@@ -31,7 +29,14 @@ interface Wait {
  * or a cluster Secret. None of those need be in Git, so an Application waits only for such a stack.
  */
 export class StartingRelatives {
+  /** By the name of an AppProject: the stacks in whose files a search has found it. */
+  readonly declarersInGit = new Index<string>();
   readonly #lookup: StackLookup;
+  readonly #listUnread = memoize(({ parents }: ReturnType<StackLookup["index"]>) =>
+    parents.filter((each) => this.#isUnread(each)),
+  );
+  /** The stacks for which a search has ended. */
+  readonly #searched = new WeakSet<StackConfig>();
   /** What is known of a new child's files at the commit with which it starts. */
   readonly #searches = new WeakMap<StackConfig, { commit: string; declaresNothing: boolean }>();
   /** By top-level stack and environment. */
@@ -43,25 +48,60 @@ export class StartingRelatives {
 
   /** Names a stack for which an Application must wait. */
   findAwaited(stack: StackConfig): string | undefined {
-    const { index, recordOf, tree } = this.#lookup;
+    const { recordOf, tree } = this.#lookup;
     const { isComplete = true } = tree().toolObjects ?? {};
     if (stack.parent?.tool?.name !== "argocd" || isComplete) return undefined;
-    // Stacks start in order, so the name seldom changes.
-    return index().parents.findLast(
+    return this.#findUnread(
+      stack,
+      (each) => !recordOf(each.name).hasFirstResult && !this.#declaresNothing(each),
+    );
+  }
+
+  /** Names an unread stack that `declarersInGit` may still lack. */
+  findUnsearched(stack: StackConfig): string | undefined {
+    return this.#findUnread(
+      stack,
       (each) =>
-        !this.#declaresNothing(each) &&
+        !this.#searched.has(each) &&
+        each.name !== stack.name &&
+        this.#lookup.running(each.parent?.name ?? "") !== undefined &&
+        Boolean(this.#firstCommitOf(each)),
+    );
+  }
+
+  #findUnread(stack: StackConfig, isWanted: (each: StackConfig) => boolean): string | undefined {
+    // Stacks start in order, so the name seldom changes.
+    return this.#listUnread(this.#lookup.index()).findLast(
+      (each) =>
+        isWanted(each) &&
+        this.#isUnread(each) &&
         rootNameOf(each) === rootNameOf(stack) &&
-        each.parent?.invalid === undefined &&
-        !isForeignEnvironment(each, stack) &&
-        !recordOf(each.name).hasFirstResult,
+        !isForeignEnvironment(each, stack),
     )?.name;
   }
 
+  #isUnread({ name, parent }: StackConfig): boolean {
+    return parent?.invalid === undefined && this.#lookup.recordOf(name).declarations === undefined;
+  }
+
+  /** Searches a stack and its unread siblings in the background. */
+  searchSiblingsOf(name: string): void {
+    const { index, running, tree } = this.#lookup;
+    const parent = tree().byName.get(name)?.parent?.name ?? "";
+    const { setup } = running(parent) ?? {};
+    setup?.background.watch(this.search(index().byParent.get(parent) ?? [], setup.ports, false));
+  }
+
   /**
-   * Searches the files of a parent's new children, so that nothing waits for those that declare nothing.
-   * @param children They must have no state, which could make them start with another revision.
+   * Searches the files of a parent's unread children.
+   * @param areNew Whether they have no state, which could make them start with another revision. Then nothing
+   * waits for those that declare nothing.
    */
-  async search(children: readonly StackConfig[], { clock, source }: StackPorts): Promise<void> {
+  async search(
+    children: readonly StackConfig[],
+    ports: StackPorts,
+    areNew: boolean,
+  ): Promise<void> {
     const wanted = children.flatMap((child) => {
       const commit = this.#firstCommitOf(child);
       if (!commit || this.#searches.get(child)?.commit === commit) return [];
@@ -69,26 +109,40 @@ export class StartingRelatives {
       this.#searches.set(child, search);
       return { child, search };
     });
-    const slices = new TimeSlices(() => clock.now());
-    const trees = new Map<string, ReturnType<typeof indexByFolder>>();
-    async function declaresNothing(child: StackConfig, commit: string): Promise<boolean> {
-      const tree = trees.get(commit) ?? indexByFolder(await source.readRepositoryTree(commit));
-      trees.set(commit, tree);
-      const entries = tree.get(normalizeFolder(child.source.path)) ?? [];
-      if (!isPlainFolder(child, entries)) return false;
-      for (const { oid } of entries) {
-        await slices.nextIfOver();
-        if (mayDeclare(new TextDecoder().decode(await source.readBytes(oid)))) return false;
-      }
-      return true;
-    }
+    const files = new FileSearch(ports);
     // The last ones would take longest to start.
     for (const { child, search } of wanted.toReversed()) {
-      if (this.#lookup.recordOf(child.name).hasFirstResult) continue;
-      const result = await declaresNothing(child, search.commit).catch(tolerate(SourceError));
-      search.declaresNothing = result === true;
+      if (!this.#isUnread(child)) continue;
+      // The path of a published chart is only that of its declaration.
+      const { isChartOnly = false } = child.parent ?? {};
+      const entries = isChartOnly ? [] : await files.list(search.commit, child.source.path);
+      const { mayDeclare, projects } = await files.read(entries);
+      for (const project of projects) this.declarersInGit.add(project, child.name);
+      search.declaresNothing = areNew && !mayDeclare && isPlainFolder(child, entries);
+      this.#searched.add(child);
     }
     if (wanted.length > 0) this.onProgress();
+  }
+
+  /** Searches what a commit changes in a parent's running descendants, which may get their first project. */
+  async searchChanges(parent: StackConfig, changes: TreeChanges, ports: StackPorts): Promise<void> {
+    const { index, running } = this.#lookup;
+    if (parent.parent?.sharesCommit === true || !index().byParent.has(parent.name)) return;
+    const touched = (index().byRoot.get(rootNameOf(parent)) ?? []).flatMap((each) => {
+      if (!descendsFrom(each, parent.name) || !each.children?.from.includes("argocd")) return [];
+      const footprint = running(each.name)?.source.active?.footprint ?? [];
+      return changes.touches(footprint) ? { name: each.name, footprint } : [];
+    });
+    const paths = touched.flatMap(({ footprint }) => footprint);
+    const files = new FileSearch(ports);
+    for (const entry of entriesInFootprint(paths, changes.entries)) {
+      const { projects } = await files.read([entry]);
+      if (projects.length === 0) continue;
+      for (const { footprint, name } of touched) {
+        if (entriesInFootprint(footprint, [entry]).length === 0) continue;
+        for (const project of projects) this.declarersInGit.add(project, name);
+      }
+    }
   }
 
   /**
@@ -133,17 +187,4 @@ export class StartingRelatives {
       ? commitFor(this.#lookup.recordOf(parent.name), name, "")
       : undefined;
   }
-}
-
-/** The entries below each folder. */
-function indexByFolder(entries: readonly TreeEntry[]): ReadonlyMap<string, readonly TreeEntry[]> {
-  const index = new Map<string, TreeEntry[]>();
-  for (const entry of entries) {
-    for (const folder of ancestorsOf(entry.path)) {
-      const below = index.get(folder) ?? [];
-      index.set(folder, below);
-      below.push(entry);
-    }
-  }
-  return index;
 }

@@ -25,6 +25,7 @@ import { watchForClosing } from "../source/window-hold.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
+import { ProjectHold } from "../stacks/project-hold.ts";
 import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
 import { HealthChecks } from "./health-checks.ts";
@@ -73,6 +74,7 @@ export class Reconciler {
   readonly errors: StackErrors;
   readonly watchdog: Watchdog;
   readonly requests: SlowRequests;
+  readonly projectHold: ProjectHold;
   readonly state: InheritingStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
@@ -103,7 +105,8 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.state = new InheritingStateStore(setup, registry, () => this.relist());
+    this.projectHold = new ProjectHold(setup, registry.children.projects);
+    this.state = new InheritingStateStore(setup, registry, () => this.relist(), this.projectHold);
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
@@ -119,11 +122,11 @@ export class Reconciler {
     this.otherStacks = new OtherStacks(setup, registry, async (other) =>
       planReadOnly(other, ({ status }) => status),
     );
-    const { cache, errors, otherStacks, requests, source, state } = this;
+    const { cache, errors, otherStacks, projectHold, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
     const base = { setup, registry, queue, requests, errors, currentStatus };
     const announcer = new Announcer(setup, this);
-    const deps = { ...base, announcer, cache, otherStacks, source, state };
+    const deps = { ...base, announcer, cache, otherStacks, projectHold, source, state };
     this.#dependencies = new StackDependencies(deps);
     this.#healthChecks = new HealthChecks({ ...deps, dependencies: this.#dependencies });
     this.hotfixes = new HotfixTracker(deps);
@@ -541,7 +544,6 @@ export class Reconciler {
 
   /** Ends a pass if no revision is active, or the active revision failed the history check. */
   async #passWithoutRevision(mayWrite: boolean): Promise<PassResult> {
-    const { tip, problems, warnings: lints } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
     const isStoppedBySourceError =
       this.status.notEnforcing !== undefined && this.errors.has("source");
@@ -551,18 +553,14 @@ export class Reconciler {
     }
     this.errors.clear("cluster");
     await this.hotfixes.update(undefined, mayWrite);
-    this.#status.markNotEnforcing({ tip, problems, lints, refusals: this.errors.list() });
+    this.#status.markWithoutRevision();
     if (mayWrite) await this.recorder.record(undefined);
     return { ...this.#idleResult(), needsRequeue: hasRollbackChanged(this.source.target) };
   }
 
   #idleResult(): PassResult {
-    return {
-      steps: [],
-      drifts: [],
-      needsRequeue: false,
-      requeueAtMs: this.#nextRequeueAtMs(undefined),
-    };
+    const requeueAtMs = this.#nextRequeueAtMs(undefined);
+    return { steps: [], drifts: [], needsRequeue: false, requeueAtMs };
   }
 
   /** The earliest of the plan's timer, the retries and the end of a suspension. */

@@ -43,6 +43,7 @@ interface Deps {
   readonly setup: StackSetup;
   readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
+  readonly projectHold: { readonly mayBeWidened: boolean };
   readonly state: Pick<
     InheritingStateStore,
     "current" | "suspension" | "awaitsSync" | "needsApproval"
@@ -104,6 +105,15 @@ export class StatusTracker {
   /** The status of the stack's own objects, without its children. */
   get own(): Masked<StackStatus> {
     return this.#deps.source.inputs.secrets.maskMessages(this.#own);
+  }
+
+  /** Whether the tip's errors may only be those of an AppProject that a relative is about to widen. */
+  get #isRejectionEarly(): boolean {
+    return this.#deps.source.problems.length > 0 && this.#deps.projectHold.mayBeWidened;
+  }
+
+  get #problems(): StackStatus["problems"] {
+    return this.#isRejectionEarly ? this.#own.problems : this.#deps.source.problems;
   }
 
   /**
@@ -227,6 +237,18 @@ export class StatusTracker {
     this.#updateWithFamily();
   }
 
+  /** Shows why the stack has no revision. */
+  markWithoutRevision(): void {
+    const { errors, source } = this.#deps;
+    this.markNotEnforcing({
+      tip: source.tip,
+      problems: this.#problems,
+      lints: source.warnings,
+      refusals: errors.list(),
+      ...(this.#isRejectionEarly && { reconciling: true }),
+    });
+  }
+
   summarize(
     snapshot: Snapshot,
     execution: Execution,
@@ -249,7 +271,7 @@ export class StatusTracker {
       previous: isPreview ? { ...this.#own, drift: [] } : this.#own,
       secrets: source.inputs.secrets,
       tip: source.tip,
-      problems: source.problems,
+      problems: this.#problems,
       warnings: [
         ...(source.active?.warnings ?? []),
         ...planning.overrideWarnings,
@@ -445,7 +467,8 @@ export class StatusTracker {
       ...(release && { helmRevision: release.revision }),
     };
     const { freshness, kind } = source.target;
-    if (freshness === "deciding" || isProvisional) return { ...fields, reconciling: true };
+    const isUndecided = freshness === "deciding" || isProvisional || this.#isRejectionEarly;
+    if (isUndecided) return { ...fields, reconciling: true };
     // A new chart version needs no commit, so report the rollout as incomplete until it is applied.
     // Dependent stacks must wait for it.
     const isPending = [chart, ...unpinned].some((each) => each?.pending !== undefined);

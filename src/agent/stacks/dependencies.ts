@@ -21,9 +21,11 @@ import type { NewData } from "../children/probable-moves.ts";
 import { readMoveWaits } from "../children/stored-moves.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
+import type { SourceTracker } from "../source/tracker.ts";
 import { ClearedCommit } from "./cleared-commit.ts";
 import { type CheckedDependency, FluxOrder } from "./flux-order.ts";
 import type { OtherStacks } from "./other-stacks.ts";
+import type { ProjectHold } from "./project-hold.ts";
 import type { StackRegistry, StackWaits } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
 import { SourceOverrides } from "./source-overrides.ts";
@@ -37,16 +39,11 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
-/**
- * How long a new stack waits for a parent that may declare the Argo CD AppProject `default`, and for a
- * stack whose data may be moving to it.
- */
-const START_WAIT_MS = 120_000;
-
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
-  readonly state: { isProvisional: () => boolean };
+  readonly projectHold: ProjectHold;
+  readonly source: Pick<SourceTracker, "active" | "target">;
   readonly otherStacks: Pick<
     OtherStacks,
     "readSource" | "readStatus" | "plan" | "findTip" | "progressKey"
@@ -75,28 +72,19 @@ export class StackDependencies {
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
-  #awaitsProject: boolean | undefined;
   /** When the dependencies were first read for a revision. */
   #firstRead: { readonly desired: DesiredState; readonly atMs: number } | undefined;
-  readonly #startedAtMs: number;
   readonly #rollbackOrder: RollbackOrder;
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    deps.state.isProvisional = () => deps.setup.term !== undefined && this.awaitsProject;
     this.overrides = new SourceOverrides(deps.setup, deps.otherStacks);
     this.cleared = new ClearedCommit(deps);
     this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name));
-    this.#startedAtMs = deps.setup.ports.clock.now();
   }
 
   get #awaitedStacks(): readonly string[] {
     return this.#waits.map(({ blocker }) => blocker.to.name);
-  }
-
-  /** Whether the newest pass, or else the first, is held because the Application's project may be unknown. */
-  get awaitsProject(): boolean {
-    return this.#awaitsProject ?? this.#findProjectWaits().length > 0;
   }
 
   /** The stacks whose progress calls for another pass. */
@@ -126,7 +114,11 @@ export class StackDependencies {
       withoutReady(this.#deps.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
-    return isWaitingForKind || this.#waits.length > 0
+    const { projectHold, source } = this.#deps;
+    // Such a pass has no waits, but its errors and its children may await the project.
+    const ignoresProject = source.active === undefined || source.target.isRollback;
+    const awaitsProject = ignoresProject && projectHold.wait !== undefined;
+    return isWaitingForKind || awaitsProject || this.#waits.length > 0
       ? this.#deps.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
   }
@@ -138,8 +130,7 @@ export class StackDependencies {
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#deps.setup;
     this.#passAtMs = this.#deps.setup.ports.clock.now();
-    const projectWaits = isRollback ? [] : this.#findProjectWaits();
-    this.#awaitsProject = projectWaits.length > 0;
+    const projectWaits = this.#deps.projectHold.beginPass(isRollback);
     // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
     // failed, or be rolled back too.
     if (isRollback) {
@@ -154,7 +145,7 @@ export class StackDependencies {
       ...findDependsOnErrors(config, this.#dependencies, stacks.current),
       ...projectWaits,
       ...this.overrides.waits,
-      ...this.#deps.registry.children.findMoveWaits(config, this.#isStarting),
+      ...this.#deps.registry.children.findMoveWaits(config, this.#deps.projectHold.isStarting),
     ];
     const needsRead = this.#dependencies.length > 0 || this.#unjudgedData !== undefined;
     if (!needsRead || knownWaits.length > 0) {
@@ -187,18 +178,6 @@ export class StackDependencies {
       readCheckout: async (name) => (await otherStacks.readSource(name))?.checkout,
       runsParent: (name) => registry.children.runsParent(name),
     });
-  }
-
-  get #isStarting(): boolean {
-    return this.#deps.setup.ports.clock.now() < this.#startedAtMs + START_WAIT_MS;
-  }
-
-  #findProjectWaits(): readonly StackWait[] {
-    const { registry, setup } = this.#deps;
-    if (!this.#isStarting) return [];
-    const name = registry.children.starting.findAwaited(setup.config);
-    const detail = "it is starting, and may declare the AppProject default or argocd-cm";
-    return name === undefined ? [] : [createStackWait(name, "NotObserved", detail)];
   }
 
   /**

@@ -95,8 +95,13 @@ export class InheritingStateStore extends StateStore {
   }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
 
-  constructor(setup: StackSetup, running: RunningStacks, onConfigMapMissing: () => void) {
-    super(setup, onConfigMapMissing);
+  constructor(
+    setup: StackSetup,
+    running: RunningStacks,
+    onConfigMapMissing: () => void,
+    hold: { readonly isProvisional: boolean },
+  ) {
+    super(setup, onConfigMapMissing, () => hold.isProvisional);
     this.#setup = setup;
     this.#runningStacks = running;
     // The state that an earlier instance published may be outdated.

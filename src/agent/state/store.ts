@@ -70,7 +70,7 @@ export class StateStore {
    * Whether the stack's declaration may yet turn out to be invalid. An invalid stack returns to the recorded
    * revision and settings, so they stay as they are meanwhile.
    */
-  isProvisional: () => boolean = () => false;
+  readonly isProvisional: () => boolean;
   readonly #setup: StackSetup;
   #current: StateConfigMap | undefined;
   /** Counts invalidations, so that a response from before an invalidation is not cached. */
@@ -90,7 +90,8 @@ export class StateStore {
    * @param onConfigMapMissing Called when a read finds the ConfigMap missing although no watch reported its
    * deletion, as after a cluster restore.
    */
-  constructor(setup: StackSetup, onConfigMapMissing: () => void) {
+  constructor(setup: StackSetup, onConfigMapMissing: () => void, isProvisional: () => boolean) {
+    this.isProvisional = isProvisional;
     this.#setup = setup;
     this.#onConfigMapMissing = onConfigMapMissing;
     this.ref = { id: setup.stateId, apiVersion: "v1" };

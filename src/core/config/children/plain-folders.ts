@@ -33,3 +33,13 @@ export function isPlainFolder(stack: StackConfig, entries: readonly TreeEntry[])
 export function mayDeclare(text: string): boolean {
   return DECLARING_TEXT.test(text) || INDIRECT_TEXT.test(text);
 }
+
+const PROJECT_KIND = /\bkind["']?\s*:\s*["']?AppProject\b/;
+const NAME_VALUE = /\bname["']?\s*:\s*["']?([\w.-]+)/g;
+
+/** The names in a text's AppProjects, which include their own. The text may be a template, or invalid. */
+export function scanProjectNames(text: string): readonly string[] {
+  if (!text.includes("AppProject")) return [];
+  const projects = text.split(/^---/m).filter((each) => PROJECT_KIND.test(each));
+  return projects.flatMap((each) => Array.from(each.matchAll(NAME_VALUE), ([, name = ""]) => name));
+}

@@ -100,7 +100,7 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
  * Whether `other` has the same top-level stack as `referrer`, and at least the same rights. Without
  * this check, a tenant could define the source of a more privileged stack.
  */
-function trusts(referrer: StackConfig, other: StackConfig): boolean {
+export function trusts(referrer: StackConfig, other: StackConfig): boolean {
   const [referrerRights, otherRights] = [rightsOf(referrer), rightsOf(other)];
   return (
     referrerRights.root === otherRights.root &&

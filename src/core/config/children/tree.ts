@@ -93,8 +93,8 @@ export interface TreeInput extends NameInput, Pick<ArgoInput, "liveArgoOf"> {
   readonly isStarting?: (parent: StackConfig) => boolean;
   /** Whether a parent that has no declarations is not about to get any. */
   readonly isStalled?: (parent: StackConfig) => boolean;
-  /** Whether a parent is known to have recorded no revision and no rollout. */
-  readonly hasNeverRun?: (parent: StackConfig) => boolean;
+  /** Whether an Application was valid with this declaration while its project was known. */
+  readonly isAdmitted?: (declaration: Declaration) => boolean;
 }
 
 export function buildStackTree(input: TreeInput): StackTree {
@@ -252,7 +252,7 @@ class TreeBuilder {
       const { child, lastGood } = resolveChild(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
       childStacks.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
-      if (lastGood !== undefined) this.#keepIfCertain(child, lastGood);
+      if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
     const isUndeclared = buildUndeclaredCheck(
@@ -277,23 +277,8 @@ class TreeBuilder {
     }
   }
 
-  /** A stack that is starting may have a project that rejects a new form of an Application. */
-  #keepIfCertain({ name, parent }: ChildConfig, declaration: Declaration): void {
-    const isNew = declaration !== this.#input.previous?.lastGood.get(name);
-    if (isNew && parent.tool?.name === "argocd" && !this.#toolObjects.isComplete) return;
-    this.#lastGood.set(name, declaration);
-  }
-
-  /** An Application may have been read before the project that rejects it. */
-  #wasNeverAdmitted(stack: StackConfig): boolean {
-    const { invalid, tool } = stack.parent ?? {};
-    const isRejected = invalid?.hasLastGood === false && tool?.name === "argocd";
-    return isRejected && this.#input.hasNeverRun?.(stack) === true;
-  }
-
   #declarationsOf(parent: StackConfig): ConvertedDeclarations | undefined {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
-    if (this.#wasNeverAdmitted(parent)) return undefined;
     const { declarationsOf, memos, previous } = this.#input;
     const declarations = declarationsOf(parent);
     if (declarations === undefined) return undefined;
@@ -461,8 +446,7 @@ function resolveChild(
   ];
   if (result.ok && problems.length === 0) return { child: result.value, lastGood: declaration };
   // The last valid declaration is resolved again, because the parent's settings may have changed.
-  const hasSameParent = previous?.byName.get(declaration.name)?.parent?.name === parent.name;
-  const lastGood = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
+  const lastGood = findLastGood(declaration.name, parent, input);
   const lastGoodResult = lastGood && memos.call(configureChild, lastGood, parent, agentNamespace);
   const failure = {
     problems,
@@ -478,6 +462,18 @@ function resolveChild(
     restoreFromState(parent, declaration.name, input) ?? {};
   const invalid = { ...failure, hasLastGood: false, ...restoration };
   return { child: withChildInfo(child, { invalid }), lastGood: undefined };
+}
+
+function findLastGood(
+  name: string,
+  parent: StackConfig,
+  { isAdmitted, previous }: TreeInput,
+): Declaration | undefined {
+  const hasSameParent = previous?.byName.get(name)?.parent?.name === parent.name;
+  const lastGood = hasSameParent ? previous.lastGood.get(name) : undefined;
+  return lastGood?.tool?.name === "argocd" && isAdmitted?.(lastGood) === false
+    ? undefined
+    : lastGood;
 }
 
 /**

@@ -14,6 +14,8 @@ const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|gitmodules|argocd-source[^/]*)$/;
  * path, so it counts as touching every footprint.
  */
 export class TreeChanges {
+  /** The entries that are new or changed. */
+  readonly entries: TreeEntry[] = [];
   /** The changed paths, and all folders above them. */
   readonly #paths = new Set<string>();
   #touchesEveryFootprint = false;
@@ -38,6 +40,7 @@ export class TreeChanges {
       const earlier = unmatchedEarlierEntries.get(entry.path);
       unmatchedEarlierEntries.delete(entry.path);
       if (isSameEntry(earlier, entry)) continue;
+      this.entries.push(entry);
       this.#add(entry);
       if (earlier !== undefined) this.#add(earlier);
     }

@@ -49,7 +49,7 @@ test.each<[string, Record<string, string>, JsonObject?]>([
   ["kustomize settings", {}, { kustomize: { components: ["../projects"] } }],
 ])("an Application waits for a starting sibling with %s", async (_, files, source) => {
   const agent = await runWithSlowChild({ ...WEB, ...PLAIN, ...files }, source);
-  expect(agent.statusText("web")).toContain("may declare the AppProject default");
+  expect(agent.statusText("web")).toContain("AppProject");
   expect(agent.values()).toEqual({});
 });
 

@@ -1,0 +1,64 @@
+import type { StackWait } from "../../core/plan/model/snapshot.ts";
+import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import type { ProjectRelatives, ProjectWait } from "../children/project-relatives.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+
+/**
+ * How long a new stack waits for a parent that may declare the Argo CD AppProject `default`, and for a
+ * stack whose data may be moving to it.
+ */
+const START_WAIT_MS = 120_000;
+
+const EXPLANATIONS: Readonly<Record<ProjectWait["cause"], string>> = {
+  replaced: "it has new settings for this stack",
+  provisional: "its AppProject has not admitted its newest declarations",
+  unread: "its files have this Application's AppProject, and it has not read them",
+  unfetched: "it may not have fetched this commit, which may change this Application's AppProject",
+  behind: "it is reading a commit that may change this Application's AppProject",
+  starting: "it is starting, and may declare the AppProject default or argocd-cm",
+  unsearched: "its files are being searched for this Application's AppProject",
+};
+
+/** Holds a stack's changes while the limits of its AppProject may not be those of its commit. */
+export class ProjectHold {
+  readonly #setup: StackSetup;
+  readonly #relatives: ProjectRelatives;
+  readonly #startedAtMs: number;
+  /** Whether the newest plan was held. */
+  #wasHeld: boolean | undefined;
+
+  constructor(setup: StackSetup, relatives: ProjectRelatives) {
+    this.#setup = setup;
+    this.#relatives = relatives;
+    this.#startedAtMs = setup.ports.clock.now();
+  }
+
+  get isStarting(): boolean {
+    return this.#setup.ports.clock.now() < this.#startedAtMs + START_WAIT_MS;
+  }
+
+  get wait(): ProjectWait | undefined {
+    return this.#relatives.findWait(this.#setup.config, this.isStarting);
+  }
+
+  /** Whether the newest plan, or else the first, is held. */
+  get isProvisional(): boolean {
+    return this.#setup.term !== undefined && (this.#wasHeld ?? this.wait !== undefined);
+  }
+
+  /** Whether the project may be about to permit what it forbids now. */
+  get mayBeWidened(): boolean {
+    return ["replaced", "unfetched", "behind"].includes(this.wait?.cause ?? "");
+  }
+
+  /** See `ProjectRelatives.check`. */
+  check(): ProjectWait | undefined {
+    return this.#relatives.check(this.#setup.config, this.isStarting);
+  }
+
+  beginPass(isRollback: boolean): readonly StackWait[] {
+    const wait = isRollback ? undefined : this.check();
+    this.#wasHeld = wait !== undefined;
+    return wait ? [createStackWait(wait.stack, "NotObserved", EXPLANATIONS[wait.cause])] : [];
+  }
+}
