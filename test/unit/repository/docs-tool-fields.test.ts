@@ -10,8 +10,9 @@ const INTRODUCTION = `# Flux and Argo CD fields
 
 <!-- Generated from src/core/compat by npm run docs. -->
 
-These tables say what Lockstep does with each field of \`spec\`, and which [setting](configuration.md) it becomes. A child
-stack with an unsupported or unknown field is held. To ignore such a field, list it in \`children.accept\`, as in
+Lockstep honours each field of \`spec\` below, unless its row begins with "No effect", "Warning" or "Unsupported". Most rows
+name the [setting](configuration.md) that the field becomes. A child stack with an unsupported or unknown field is held. To
+ignore such a field, list it in \`children.accept\`, as in
 \`GitRepository.spec.verify\`. The fields of an Application's \`source\` apply to each entry of \`sources\` too.`;
 
 const STATUSES = {
@@ -44,11 +45,12 @@ function section(kind: string, table: FieldTable): string {
     .toSorted(([a], [b]) => a.localeCompare(b, "en"));
   const rows = Object.entries(STATUSES).flatMap(([status, label]) => {
     const entriesWithStatus = entries.filter(([, rule]) => rule.status === status);
-    return [...groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(
-      ([note, fields]) => `| ${listFields(fields.map(([path]) => path))} | ${label} | ${note} |`,
-    );
+    return [...groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(([note, fields]) => {
+      const result = status === "honoured" ? note || label : [label, note || []].flat().join(": ");
+      return `| ${listFields(fields.map(([path]) => path))} | ${result} |`;
+    });
   });
-  const header = ["| Fields | Status | Note |", "| --- | --- | --- |"];
+  const header = ["| Fields | In Lockstep |", "| --- | --- |"];
   return [`### ${kind.split(".")[0]}`, "", ...header, ...rows].join("\n");
 }
 
