@@ -71,6 +71,7 @@ type StoredDetails = Omit<Details, "desired"> & {
   readonly hasChildren?: boolean | undefined;
   readonly deleteHooks?: DesiredState["deleteHooks"] | undefined;
   readonly skipped?: readonly ObjectKey[] | undefined;
+  readonly ignoredFiles?: readonly string[] | undefined;
 };
 
 export function encodeDetails(checkout: Checkout): string {
@@ -83,14 +84,17 @@ export function encodeDetails(checkout: Checkout): string {
     ...(apiUses && { apiUses }),
     hasChildren: desired.hasChildren,
     deleteHooks: desired.deleteHooks,
+    ignoredFiles: desired.ignoredFiles,
     skipped: desired.skipped && [...desired.skipped],
   } satisfies StoredDetails);
 }
 
 export function decodeDetails(text: string): Details {
-  const { hasChildren, skipped, deleteHooks, ...details } = parseAuthentic<StoredDetails>(text);
+  const { hasChildren, skipped, deleteHooks, ignoredFiles, ...details } =
+    parseAuthentic<StoredDetails>(text);
   const desired = {
     ...(deleteHooks && { deleteHooks }),
+    ...(ignoredFiles && { ignoredFiles }),
     ...(skipped && { skipped: new Set(skipped) }),
     ...(hasChildren !== undefined && { hasChildren }),
   };

@@ -105,6 +105,8 @@ export interface ParsedContent {
   readonly children: ChildContent;
   /** Set if nothing has failed as a whole, so that the declarations count even if `problems` has any. */
   readonly unparsedFiles?: readonly UnreadDeclaration[];
+  /** See `DesiredState.ignoredFiles`. */
+  readonly ignoredFiles?: readonly string[];
   readonly automation?: AutomationNeeds;
   readonly footprint: Footprint;
   readonly apiUses: readonly ApiUse[];
@@ -205,10 +207,8 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
   if (stack?.resourceSet !== undefined) return readResourceSetContent(options);
   const folders = await findChildFolders(commit, options);
   const selection = await selectOwnFiles(folders, options);
-  const { parsed, rendered, warnings, brokenDeclarations, unparsedFiles } = await parseSelection(
-    selection,
-    options,
-  );
+  const { parsed, rendered, warnings, brokenDeclarations, unparsedFiles, markedFiles } =
+    await parseSelection(selection, options);
   const validFiles = parsed.filter((each) => each.ok);
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // Both the selection and the renderer find a broken symlink in a chart. Report it only once.
@@ -225,6 +225,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     ...(selection.problems.length + rendered.problems.length === 0 && { unparsedFiles }),
+    ignoredFiles: [...(selection.ignored ?? []), ...markedFiles].toSorted(),
     footprint: footprintOf(options, rendered, selection),
     apiUses: rendered.apiUses,
     objects: withNamespace(objects, options),
@@ -385,6 +386,8 @@ async function parseSelection(
   readonly warnings: readonly Warning[];
   readonly brokenDeclarations: readonly BrokenDeclarations[];
   readonly unparsedFiles: readonly UnreadDeclaration[];
+  /** The files that are skipped for Argo CD's marker. */
+  readonly markedFiles: readonly string[];
 }> {
   const { cache, commit, conventions, variables } = options;
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
@@ -402,6 +405,7 @@ async function parseSelection(
   const builtFiles: ParsedFile[] = [];
   const brokenDeclarations: BrokenDeclarations[] = [];
   const unparsedFiles: UnreadDeclaration[] = [];
+  const markedFiles: string[] = [];
   const slices = new TimeSlices(options.now);
   let objectCount = 0;
   for (const output of rendered.files) {
@@ -412,7 +416,10 @@ async function parseSelection(
     const slot = pendingSlots.get(path);
     pendingSlots.delete(path);
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
-    if (hasSkipMarker && conventions === "argocd") continue;
+    if (hasSkipMarker && conventions === "argocd") {
+      markedFiles.push(path);
+      continue;
+    }
     const parsed = await parseRendered(output, cache, variables, options);
     if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
       brokenDeclarations.push({ path, text, problems: parsed.problems });
@@ -431,9 +438,12 @@ async function parseSelection(
     }
   }
   dropBuiltTexts(selection, options);
-  const includedSlots = slots.filter(
-    ({ cached }) => conventions !== "argocd" || cached?.hasSkipMarker !== true,
-  );
+  const includedSlots: typeof slots = [];
+  for (const slot of slots) {
+    const isSkipped = conventions === "argocd" && slot.cached?.hasSkipMarker === true;
+    if (isSkipped) markedFiles.push(slot.file.path);
+    else includedSlots.push(slot);
+  }
   const slotsWithObjects = includedSlots.filter(
     ({ cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
@@ -450,6 +460,7 @@ async function parseSelection(
     warnings,
     brokenDeclarations,
     unparsedFiles,
+    markedFiles,
   };
 }
 

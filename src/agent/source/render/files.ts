@@ -119,12 +119,18 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     isFlux ? [] : selection.overrides,
     async ({ path, entry }) => finish(checkOverrideFile(path, await readText(entry, source))),
   );
-  const builds = await limit.map(selection.builds, async (file) =>
-    (await isSkippedBuild(file, options)) ? [] : [file],
+  const isSkipped = await limit.map(selection.builds, async (file) =>
+    isSkippedBuild(file, options),
   );
+  const builds = selection.builds.filter((_, index) => isSkipped[index] !== true);
   const checkedSelection = {
     ...selection,
-    builds: builds.flat(),
+    builds,
+    ignored: [
+      ...(selection.ignored ?? []),
+      ...selection.builds.filter((_, index) => isSkipped[index] === true).map(({ path }) => path),
+      ...(isFlux ? [...fluxRules.keys()] : []).filter((path) => hasManifestExtension({ path })),
+    ],
     unread: [...selection.unread, ...skippedInputs.flat()],
     problems: [
       ...(isFlux

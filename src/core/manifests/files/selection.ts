@@ -76,6 +76,8 @@ export interface FileSelection {
   readonly overrides: readonly SelectedFile[];
   /** Entries that cannot be read, such as submodules. They block pruning. */
   readonly unread: readonly SkippedInput[];
+  /** The manifests and build files that an ignore rule or `conventions` leaves out. */
+  readonly ignored?: readonly string[];
   /** The submodules whose files would change the selection. */
   readonly submodules?: readonly TreeEntry[];
   /** Validation errors. If there are any, the files are read only to report more errors. */
@@ -156,7 +158,7 @@ function* selectFolder(
   tree: SourceTree,
   options: SelectOptions,
 ): Steps<FileSelection> {
-  const { walked, ignoreProblems } = walk(folder, tree, options);
+  const { walked, ignoredPaths, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } =
     options.filter === undefined ? {} : yield* options.filter(walked, folder, options.textOf);
   const files = entries.flatMap(({ path, target }) =>
@@ -196,6 +198,10 @@ function* selectFolder(
   const submodules = ownEntries.flatMap(({ target }) =>
     target.kind === "submodule" ? target.entry : [],
   );
+  const ignored = [
+    ...ignoredPaths.filter((path) => hasManifestExtension({ path }) || isBuildFile(path, options)),
+    ...(isFlux ? files.flatMap(({ path }) => (path.endsWith(".json") ? path : [])) : []),
+  ];
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
     folder,
@@ -213,6 +219,7 @@ function* selectFolder(
       ...ownEntries.flatMap((each) => describeUnreadEntry(each, options)),
       ...unbuilt.map((where) => ({ where, fault })),
     ],
+    ...(ignored.length > 0 && { ignored }),
     ...(submodules.length > 0 && { submodules }),
     problems: [...ignoreProblems, ...problems, ...entries.flatMap(findLinkProblem)],
   };
@@ -258,11 +265,16 @@ function walk(
   start: string,
   tree: SourceTree,
   options: SelectOptions,
-): { readonly walked: readonly WalkedEntry[]; readonly ignoreProblems: readonly Problem[] } {
+): {
+  readonly walked: readonly WalkedEntry[];
+  readonly ignoredPaths: readonly string[];
+  readonly ignoreProblems: readonly Problem[];
+} {
   const reportsFolder = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
   const visitedPaths = new Set<string>();
   const found: WalkedEntry[] = [];
+  const ignoredPaths: string[] = [];
   const folders = [{ folder: start, checkoutFolder: start }];
   for (const { folder, checkoutFolder } of folders) {
     const listedEntries = tree
@@ -284,9 +296,12 @@ function walk(
       ignoreFiles.set(folderOf(checkoutPath), options.textOf(path) ?? "");
     }
     const isIgnored = buildIgnoreMatcher(ignoreFiles);
-    const includedEntries = listedEntries.filter(
-      ({ checkoutPath, target }) => !isIgnored(checkoutPath, target.kind !== "file"),
-    );
+    const includedEntries: typeof listedEntries = [];
+    for (const entry of listedEntries) {
+      if (isIgnored(entry.checkoutPath, entry.target.kind !== "file"))
+        ignoredPaths.push(entry.path);
+      else includedEntries.push(entry);
+    }
     const markedFolders = findFoldersWithBuildFile(includedEntries, options);
     for (const entry of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
       const { path, checkoutPath, target } = entry;
@@ -302,7 +317,7 @@ function walk(
   const ignoreProblems = [...ignoreFiles].flatMap(([folder, text]) =>
     findLongRules(normalizeFolder(`${folder}/${IGNORE_FILE}`), text),
   );
-  return { walked: found, ignoreProblems };
+  return { walked: found, ignoredPaths, ignoreProblems };
 }
 
 export function belongsToChild(
