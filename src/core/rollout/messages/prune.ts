@@ -27,7 +27,7 @@ export const ORDINARY_WAITS = {
     `waits for its successor ${object} to become ready`,
   PendingHook: ({ object }: With<"object">) => `waits for the hook ${object} to complete`,
   DeleteHooks: ({ name }: With<"name">) => `waits for the delete hook ${name}`,
-  RunningHook: () => "the hook is still running",
+  RunningHook: () => "the hook is still running; delete it by hand to stop it",
   RunningJob: () => "the Job is still running; delete it by hand to stop it",
   FamilyUnplanned: () => "waits until the other stacks of its parent are planned",
   StackRollout: ({ stack, detail }: With<"stack" | "detail">) =>

@@ -6,6 +6,7 @@ import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
 import { checkChildRemoval, checkFamilyPlans, checkReplacingStack } from "./family.ts";
 import { checkForbiddenLists } from "./forbidden-lists.ts";
+import { checkIgnoredFile } from "./ignored-files.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkMissingRights } from "./missing-rights.ts";
 import { checkLeavingAccounts, checkOtherStacks } from "./other-stacks.ts";
@@ -43,6 +44,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRunningJob,
     checkFamilyPlans,
     checkConfirmation,
+    checkIgnoredFile,
     checkUsualClaimOwner,
     checkChildRemoval,
     checkReplacingStack,
@@ -77,7 +79,7 @@ export const SECRET_HANDOVER_RULES: RuleList<PruneSubject, PruneHold> = {
 };
 
 /**
- * Checked instead of `PRUNE_RULES` for an orphaned hook that runs past the progress deadline. The
+ * Checked instead of `PRUNE_RULES` for an orphaned hook that is overdue. The
  * list is shorter because newer hooks wait for its delete.
  */
 export const OVERDUE_HOOK_RULES: RuleList<PruneSubject, PruneHold> = {
