@@ -95,7 +95,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const fullContent =
     options.isRemoved === true ? NO_CONTENT : await readContent(commit, options, variables);
   const content = withoutExcluded(fullContent, options);
-  const { skippedInputs, retryAtMs, ignoredFiles = [] } = content;
+  const { skippedInputs, retryAtMs } = content;
   const assemblyResult = await builder.assemble(content.objects, options);
   const { assembly, samples: oneObjectPerKind, scopeOf } = assemblyResult;
   const graph = builder.buildGraph(assemblyResult, options, content.problems.length > 0);
@@ -137,7 +137,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     graph: maskGraph(graph, secretValues),
     skipped,
     ...deleteHooks,
-    ...(ignoredFiles.length > 0 && { ignoredFiles }),
+    ignoredFiles: content.ignoredFiles,
     hasChildren: declaresChildrenIn(options.path, content),
   };
   const unknownObjects = oneObjectPerKind.filter(({ id }) => scopeOf(id) === undefined);

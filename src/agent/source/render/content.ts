@@ -209,6 +209,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
   const selection = await selectOwnFiles(folders, options);
   const { parsed, rendered, warnings, brokenDeclarations, unparsedFiles, markedFiles } =
     await parseSelection(selection, options);
+  const ignoredFiles = [...(selection.ignored ?? []), ...markedFiles];
   const validFiles = parsed.filter((each) => each.ok);
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
   // Both the selection and the renderer find a broken symlink in a chart. Report it only once.
@@ -225,7 +226,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     ...(selection.problems.length + rendered.problems.length === 0 && { unparsedFiles }),
-    ignoredFiles: [...(selection.ignored ?? []), ...markedFiles].toSorted(),
+    ...(ignoredFiles.length > 0 && { ignoredFiles }),
     footprint: footprintOf(options, rendered, selection),
     apiUses: rendered.apiUses,
     objects: withNamespace(objects, options),
@@ -405,7 +406,6 @@ async function parseSelection(
   const builtFiles: ParsedFile[] = [];
   const brokenDeclarations: BrokenDeclarations[] = [];
   const unparsedFiles: UnreadDeclaration[] = [];
-  const markedFiles: string[] = [];
   const slices = new TimeSlices(options.now);
   let objectCount = 0;
   for (const output of rendered.files) {
@@ -416,10 +416,7 @@ async function parseSelection(
     const slot = pendingSlots.get(path);
     pendingSlots.delete(path);
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
-    if (hasSkipMarker && conventions === "argocd") {
-      markedFiles.push(path);
-      continue;
-    }
+    if (hasSkipMarker && conventions === "argocd") continue;
     const parsed = await parseRendered(output, cache, variables, options);
     if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
       brokenDeclarations.push({ path, text, problems: parsed.problems });
@@ -438,12 +435,11 @@ async function parseSelection(
     }
   }
   dropBuiltTexts(selection, options);
-  const includedSlots: typeof slots = [];
-  for (const slot of slots) {
-    const isSkipped = conventions === "argocd" && slot.cached?.hasSkipMarker === true;
-    if (isSkipped) markedFiles.push(slot.file.path);
-    else includedSlots.push(slot);
+  // A file that was skipped just now has not been parsed.
+  function isMarked({ cached }: (typeof slots)[number]): boolean {
+    return conventions === "argocd" && cached?.hasSkipMarker !== false;
   }
+  const includedSlots = slots.filter((each) => !isMarked(each));
   const slotsWithObjects = includedSlots.filter(
     ({ cached }) => cached !== undefined && objectsOf(cached.parsed).length > 0,
   );
@@ -460,7 +456,7 @@ async function parseSelection(
     warnings,
     brokenDeclarations,
     unparsedFiles,
-    markedFiles,
+    markedFiles: slots.filter(isMarked).map(({ file }) => file.path),
   };
 }
 

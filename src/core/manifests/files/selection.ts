@@ -298,8 +298,8 @@ function walk(
     const isIgnored = buildIgnoreMatcher(ignoreFiles);
     const includedEntries: typeof listedEntries = [];
     for (const entry of listedEntries) {
-      if (isIgnored(entry.checkoutPath, entry.target.kind !== "file"))
-        ignoredPaths.push(entry.path);
+      const { path, checkoutPath, target } = entry;
+      if (isIgnored(checkoutPath, target.kind !== "file")) ignoredPaths.push(path);
       else includedEntries.push(entry);
     }
     const markedFolders = findFoldersWithBuildFile(includedEntries, options);

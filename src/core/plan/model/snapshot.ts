@@ -225,7 +225,7 @@ export interface DesiredState {
   /** Whether the stack's path declares a child stack, and so does not count as empty. */
   readonly hasChildren?: boolean;
   /** The files in Git that may have manifests, and that an ignore rule or a convention leaves out. */
-  readonly ignoredFiles?: readonly string[];
+  readonly ignoredFiles?: readonly string[] | undefined;
   /** The hooks that run when the child is removed. Until then they are only stored. */
   readonly deleteHooks?: readonly Manifest[];
 }
