@@ -75,9 +75,9 @@ export class UpgradeHold {
     this.#deps = deps;
   }
 
-  get forPlanner(): Snapshot["upgrade"] {
-    const hold = this.#record?.hold;
-    return hold && this.#toSnapshot(hold);
+  get forPlanner(): Pick<Snapshot, "upgrade" | "upgradedAt"> {
+    const { from, hold } = this.#record ?? {};
+    return { upgrade: hold && this.#toSnapshot(hold), upgradedAt: from };
   }
 
   /** The commit at which the stack stays, because its ref may now resolve to another. */

@@ -412,7 +412,7 @@ export class PlannerState {
       awaitsPrune: state.awaitsPrune && this.#setup.config.parent?.isRemoved !== true,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       ...describeTarget(target, rules, state.rollouts),
-      upgrade: this.#deps.source.pins.upgradeHold.forPlanner,
+      ...this.#deps.source.pins.upgradeHold.forPlanner,
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
       ...otherStacks.describeForPlan(cache.orphans),

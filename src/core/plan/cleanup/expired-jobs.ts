@@ -39,6 +39,8 @@ export function withJobExpiry(plan: OrphanPlan, { snapshot }: PlanContext): Orph
   const expiryMs = job && findTtlEndMs(job);
   if (job === undefined || expiryMs === undefined) return plan;
   if (mayStillBeDeclared(plan, snapshot) || !mayDelete(job, plan, snapshot)) return plan;
+  // An upgrade of the agent deletes nothing, and its hold ends as soon as the stack is in sync.
+  if (snapshot.upgrade?.isHeld || snapshot.upgradedAt === snapshot.desired.revision) return plan;
   return expiryMs > snapshot.nowMs
     ? { ...plan, requeueAtMs: earliest([plan.requeueAtMs, expiryMs]) }
     : planCleanup(job, CAUSE, snapshot);
@@ -56,9 +58,9 @@ function mayStillBeDeclared({ movingTo, ref }: OrphanPlan, snapshot: Snapshot): 
 }
 
 function mayDelete(job: JsonObject, plan: OrphanPlan, snapshot: Snapshot): boolean {
-  const { family, nowMs, rules, staleState, upgrade } = snapshot;
+  const { family, nowMs, rules, staleState } = snapshot;
   if ((staleState ?? family?.removal ?? plan.keptAs ?? plan.unproven) !== undefined) return false;
-  if (upgrade?.isHeld === true || findSkip(job, rules, nowMs).skip !== undefined) return false;
+  if (findSkip(job, rules, nowMs).skip !== undefined) return false;
   if (isHookTask(job, rules.profile) && findDeleteProtection(job) !== undefined) return false;
   const { mode } = chooseMode(
     plan.ref.id,

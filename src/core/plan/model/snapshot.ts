@@ -320,6 +320,8 @@ export interface Snapshot {
   readonly undoneObjects?: UndoneObjects | undefined;
   /** A person asked for the rollback and it has not ended, so it may downgrade a database. */
   readonly isManualRollback?: boolean;
+  /** The commit that the stack ran when the agent was last upgraded. */
+  readonly upgradedAt?: string | undefined;
   /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */
   readonly upgrade?:
     | {

@@ -2,11 +2,13 @@ import { describe, expect, test } from "vitest";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
+import { EDITION } from "../../../../src/core/plan/inventory/stored-upgrade.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, setStateText, stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { stopEarlierVersion } from "../../../support/agent/upgrades.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -30,8 +32,8 @@ function version(value: string): Record<string, string> {
   return { "apps/web/version.yaml": configMapText("version", value) };
 }
 
-async function run(files: Record<string, string> = {}) {
-  const agent = await runParent({ ...version("1"), ...files });
+async function run(files: Record<string, string> = {}, settings = {}) {
+  const agent = await runParent({ ...version("1"), ...files }, settings);
   const { clock, cluster } = agent;
   function live() {
     return cluster.objects.get(keyFrom(ID));
@@ -123,6 +125,19 @@ describe.each([
     await stack.clock.advance(30_000);
     expect(await stack.sync()).toEqual(writes);
   });
+});
+
+test("an expired Job that an earlier version kept stays until the next commit", async () => {
+  const agent = await run(job("1", 60), { prune: { enabled: false } });
+  await agent.finish();
+  await agent.push({ [FILE]: null });
+  await stopEarlierVersion(agent, EDITION - 1);
+  await agent.clock.advance(120_000);
+  await agent.restart();
+  await agent.clock.advance(600_000);
+  expect([agent.has(ID), agent.statusOf("web")?.inSync]).toEqual([true, true]);
+  await agent.push(version("2"));
+  expect(agent.has(ID)).toBe(false);
 });
 
 describe("a Job of a release that was rolled back", () => {
