@@ -133,6 +133,7 @@ const HANDLERS: {
   plan: async (each) => (await import("./commands/plan.ts")).showPlan(each),
   release: async (each) => (await import("./commands/release/command.ts")).releaseObjects(each),
   restart: async (each) => (await import("./commands/restart.ts")).runRestart(each),
+  restore: async (each) => (await import("./commands/restore.ts")).restoreBackup(each),
   resume: async (invocation) =>
     invocation.command.endsNeedless
       ? (await import("./commands/resume-needless.ts")).resumeNeedless(invocation)

@@ -1,11 +1,18 @@
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { type CommandLine, STACK_NAME } from "./command-line.ts";
 import { readInstallChoices } from "./platform-options.ts";
-
-/** Marks an option that may be repeated. It takes the place of the default. */
-export const REPEATED = Symbol("repeated");
-
-type OptionDefinition = readonly [flags: string, help: string, fallback?: string | typeof REPEATED];
+import {
+  EXTRA_REFS,
+  FROM,
+  LOG_FORMAT,
+  type OptionDefinition,
+  REASON,
+  REPEATED,
+  ROOT_OPTIONS,
+  SSH_OPTIONS,
+  TOKEN_ENV,
+  URL_OPTIONS,
+} from "./shared-options.ts";
 
 export interface CommandDefinition {
   readonly description: string;
@@ -41,44 +48,6 @@ const SECRET_ID = [
   "an object ID, such as Secret/shop/db or ConfigMap/shop/settings",
 ] as const;
 const PAGE_URL = ["[url]", "the address of the status page (default: LOCKSTEP_SERVER)"] as const;
-const TOKEN_ENV: OptionDefinition = [
-  "--token-env <name>",
-  "the environment variable with the token for the URL",
-];
-const LOG_FORMAT: OptionDefinition = [
-  "--log-format <format>",
-  "format of the lines on stderr: text or json",
-];
-const FROM: OptionDefinition = [
-  "--from <tool>",
-  "read the URL or folder as a repository of flux or argocd",
-];
-const REASON: OptionDefinition = ["--reason <text>", "the reason, shown in the stack's status", ""];
-const EXTRA_REFS: OptionDefinition = [
-  "--ref <ref>",
-  "also cover this branch, tag or commit, such as a pull request's; may be repeated",
-  REPEATED,
-];
-const URL_OPTIONS: readonly OptionDefinition[] = [
-  ["--ref <ref>", "the branch, tag or commit of the URL (default: its default branch)"],
-  ["--path <folder>", "the folder in the repository at the URL"],
-  TOKEN_ENV,
-];
-const SSH_OPTIONS: readonly OptionDefinition[] = [
-  ["--ssh-key <file>", "the private key for an SSH URL"],
-  ["--known-hosts <file>", "the trusted host keys for an SSH URL"],
-];
-/** The options that stand in for what Flux or Argo CD knows outside Git. */
-const ROOT_OPTIONS: readonly OptionDefinition[] = [
-  ["--values <file>", "with --from, values for a root chart; may be repeated", REPEATED],
-  ["--cluster-name <name>", "with --from, Argo CD's name for the cluster"],
-  [
-    "--cluster-server <url>",
-    "with --from, Argo CD's address for the cluster; may be repeated",
-    REPEATED,
-  ],
-  ["--cluster-label <key=value>", "with --from, a label of the cluster; may be repeated", REPEATED],
-];
 
 /** An object's id has a slash, so a plain name is a stack's. */
 function stackAmongIds({ args: [first = "", ...others] }: CommandLine): string | undefined {
@@ -417,6 +386,25 @@ export const COMMANDS = {
       ...(line.args.length === 0 && { stack: undefined }),
       isDryRun: line.has("dryRun"),
       timeoutMs: line.timeoutMs,
+    }),
+  },
+  restore: {
+    description: "create the missing objects of a backup, data and Secrets first",
+    argument: ["<file...>", "the output of kubectl get --show-managed-fields -o json"],
+    options: [
+      [
+        "--accept <id>",
+        "go on although this claim may be empty, or this Secret differs; may be repeated",
+        REPEATED,
+      ],
+      ["--copy-to <namespace>", "restore a copy into this namespace"],
+      ["--dry-run", "only show what would be restored"],
+    ],
+    read: (line) => ({
+      files: line.args,
+      accepted: line.list("accept"),
+      copyNamespace: line.text("copyTo"),
+      isDryRun: line.has("dryRun"),
     }),
   },
   disown: {

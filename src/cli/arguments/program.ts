@@ -1,6 +1,7 @@
 import { Help, Command as Program } from "commander";
 import { DEFAULT_CONFIG } from "./command.ts";
-import { COMMANDS, type CommandDefinition, REPEATED } from "./definitions.ts";
+import { COMMANDS, type CommandDefinition } from "./definitions.ts";
+import { REPEATED } from "./shared-options.ts";
 
 /**
  * What Commander produced: the selected command, and the help or version text that it would print.
@@ -27,7 +28,7 @@ const DEFINITIONS = {
 /** The headings of the help and their commands, in its order. A command that is not here does not exist. */
 const GROUPS: Readonly<Record<string, readonly (keyof typeof DEFINITIONS)[]>> = {
   "Every day:": ["status", "plan", "sync", "fetch", "wait", "history", "validate", "explain"],
-  "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry"],
+  "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry", "restore"],
   "Look closer:": ["drift", "blame", "graph", "consumers", "fleet"],
   "Change what Lockstep manages:": ["switch", "adopt", "release", "disown"],
   "Set up:": ["init", "check", "install", "run", "login", "logout", "completion"],

@@ -58,7 +58,7 @@ export function findProblems(line: CommandLine, definition: CommandDefinition): 
 
 function findEmptyOptions(line: CommandLine): readonly Problem[] {
   const keys =
-    "config stack namespace context hubContext kubeconfig image as to sshKey knownHosts caFile".split(
+    "config stack namespace context hubContext kubeconfig image as to sshKey knownHosts caFile copyTo".split(
       " ",
     );
   const emptyKeys = [
@@ -153,6 +153,8 @@ function findConflicts(line: CommandLine): readonly Problem[] {
         ["stack", "namespace"],
         "install, which uses every stack and agent.namespace",
       );
+    case "restore":
+      return line.exclude(["stack", "namespace"], "restore, which reads them from the backup");
     case "check":
       return line.has("self") ? line.exclude(["as"], "--self") : [];
     case "demo":

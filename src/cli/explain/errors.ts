@@ -60,8 +60,8 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
   "no-such-tag": ["The repository or registry has no such tag, or none in the range."],
   "lost-commit": ["The repository does not have the commit, or no longer has it."],
   "behind-cluster": [
-    "The branch's newest commit [may be older](../guides/sources.md#force-pushes-and-mirrors) than what was applied: a mirror lags, or the branch was force-pushed.",
-    "Wait for the mirror. To go back on purpose, run `lockstep sync --confirm-reset <commit>`.",
+    "The newest commit [may be older](../guides/sources.md#force-pushes-and-mirrors) than what was applied: a mirror lags or was force-pushed, or the running tag is gone.",
+    "Wait for the mirror, or restore the tag. To go back on purpose, run `lockstep sync --confirm-reset <commit>`.",
   ],
   "host-key-rejected": [
     "The SSH host key is unknown, has changed or is revoked.",

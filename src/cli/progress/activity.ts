@@ -26,6 +26,7 @@ const ACTIVITIES: Readonly<
   plan: "Comparing the cluster with Git",
   release: "Working on the release of the objects",
   restart: "Requesting the restart",
+  restore: "Restoring the backup",
   resume: "Resuming",
   retry: "Requesting the retry",
   rollback: "Working on the rollback",

@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { execPath } from "node:process";
 import { promisify } from "node:util";
 import { expect, type TestContext, test } from "vitest";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { openInstalledAgent } from "../../support/cli/installed-agent.ts";
 import { MAIN } from "../../support/cli/run-lockstep.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
-import { describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
+import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import { type Files, git } from "../../support/git/git-repository.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { deployment, service } from "../../support/manifests/kube-manifests.ts";
@@ -46,12 +47,12 @@ async function upgradeAfterBackup({ onTestFinished }: TestContext) {
   onTestFinished(async () => agent.close());
   const { workspace } = agent;
   const { folder, namespace, agentNamespace } = workspace;
-  const [backUp = "", restoreFunction] = stepsOf("What to back up");
+  const [backUp = ""] = stepsOf("What to back up");
   async function follow(steps: string): Promise<void> {
-    const script = `lockstep() { "${execPath}" "${MAIN}" "$@"; }\n${restoreFunction}${steps}`
-      .replaceAll(/(?<=-n |namespace |\.json )shop\b/g, namespace)
+    const script = `lockstep() { "${execPath}" "${MAIN}" "$@"; }\n${steps}`
+      .replaceAll(/(?<=-n |namespace |-to )shop\b/g, namespace)
       .replaceAll("lockstep-system", agentNamespace);
-    const env = { ...agent.env, PATH: pathWith("kubectl", "jq"), HOME: folder };
+    const env = { ...agent.env, PATH: pathWith("kubectl"), HOME: folder };
     const options = { cwd: folder, env: { ...env, KUBECONFIG: realCluster().kubeconfig } };
     await promisify(execFile)("sh", ["-c", script], options);
   }
@@ -85,8 +86,9 @@ describeReal("the steps of the guide to backups, under generated roles", () => {
   test.concurrent("restore a namespace, whose objects are then upgraded in order and enforced", async (context) => {
     const agent = await upgradeAfterBackup(context);
     const [steps = ""] = stepsOf("Restore a namespace");
+    await agent.follow("lockstep suspend shop\nkubectl delete namespace shop");
     const mark = await auditMark();
-    await agent.follow(steps.replace("# Delete what is damaged.", "kubectl delete namespace shop"));
+    await agent.follow(steps);
     await agent.until(
       "version 2 runs",
       async () => (await agent.images()) === "api:2.0.0 db:2.0.0",
@@ -101,7 +103,71 @@ describeReal("the steps of the guide to backups, under generated roles", () => {
       async () => !(await agent.images()).includes("edited"),
     );
     await agent.stop();
-    expect(await git(agent.workspace.repository, report)).toMatch(/reverted.*api:edited/);
+    expect(await git(agent.workspace.repository, report)).toMatch(/reverted.*api:edited/s);
+  }, 300_000);
+
+  test.concurrent("restore a claim on its volume and a password, but nothing over what was made anew", async (context) => {
+    const agent = await upgradeAfterBackup(context);
+    const { namespace } = agent.workspace;
+    const storage = { accessModes: ["ReadWriteOnce"], storageClassName: "" };
+    const claim = {
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: "data", namespace },
+      spec: { ...storage, resources: { requests: { storage: "1Gi" } } },
+    };
+    const volume = { apiVersion: "v1", kind: "PersistentVolume", name: namespace };
+    const { metadata } = await admin().create({
+      ...claim,
+      spec: { ...claim.spec, volumeName: namespace },
+    });
+    await admin().create({
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: namespace },
+      spec: {
+        ...storage,
+        capacity: { storage: "1Gi" },
+        csi: { driver: "test.example", volumeHandle: namespace },
+        persistentVolumeReclaimPolicy: "Retain",
+        claimRef: { namespace, name: "data", uid: textAt(metadata, "uid") },
+      },
+    });
+    await agent.kubectl("create", "secret", "generic", "db", "--from-literal=password=old");
+    await agent.follow(stepsOf("What to back up").join(""));
+    async function removeBoth(): Promise<void> {
+      await agent.kubectl("delete", "secret/db", "pvc/data", "--wait=false");
+      await agent.kubectl("patch", "pvc/data", "-p", '{"metadata":{"finalizers":null}}');
+    }
+    await removeBoth();
+    await admin().create(claim);
+    await agent.kubectl("create", "secret", "generic", "db", "--from-literal=password=new");
+
+    const refused = await agent.run("restore shop.json");
+    expect(refused.code).toBe(2);
+    expect(refused.stderr).toMatch(/data: .*may be empty.*db: .*other values/s);
+    await agent.until("it is suspended", async () => Boolean((await agent.statusOf())?.suspended));
+    expect((await agent.run("restore agent.json")).stderr).toContain("the agent is running");
+    expect((await agent.run("restore shop.json --copy-to copy")).stderr).toContain("be empty");
+
+    await removeBoth();
+    await agent.kubectl("delete", "deployment/db");
+    const restored = await agent.run("restore shop.json -o json");
+    expect(JSON.parse(restored.stdout).created).toEqual([
+      { id: `PersistentVolumeClaim/${namespace}/data`, volume: namespace },
+      { id: `Secret/${namespace}/db`, volume: null },
+      { id: `Deployment.apps/${namespace}/db`, volume: null },
+    ]);
+    expect(await agent.kubectl("get", "pvc/data", "-o=jsonpath={.spec.volumeName}")).toBe(
+      namespace,
+    );
+    expect(textAt(await admin().get(volume), "spec", "claimRef", "uid")).not.toBe(
+      textAt(metadata, "uid"),
+    );
+    expect(await agent.kubectl("get", "secret/db", "-o=jsonpath={.data.password}")).toBe(
+      btoa("old"),
+    );
+    expect((await agent.run("restore shop.json")).stdout).toMatch(/^0 objects restored/);
   }, 300_000);
 
   test.concurrent("restore a copy, which the stack names and leaves alone", async (context) => {

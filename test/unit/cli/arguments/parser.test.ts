@@ -19,7 +19,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "status, plan, sync, fetch, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
+  "status, plan, sync, fetch, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, restore, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
 
 describe("a valid command line", () => {
   test.each([
@@ -273,73 +273,74 @@ const HELP = `Usage: lockstep [options] [command]
 Syncs a Kubernetes cluster with a Git repository, in dependency order.
 
 Every day:
-  status [stack]              show the state of each stack
-  plan [options] [target]     show what a sync would do, without writing anything
-  sync [options] [target]     sync once and wait until every object is ready or cannot progress
-  fetch [stack]               make the agent at --server fetch now, without approving anything
-  wait [options] [stack]      wait until a commit or a descendant of it is rolled out
-  history [options] [stack]   list the rollouts of each stack, and its last good commit
-  validate [options] [path]   check the configuration and the manifests; needs no cluster
-  explain [name...]           show what a configuration key, an annotation or a code means, and what
-                              to do
+  status [stack]               show the state of each stack
+  plan [options] [target]      show what a sync would do, without writing anything
+  sync [options] [target]      sync once and wait until every object is ready or cannot progress
+  fetch [stack]                make the agent at --server fetch now, without approving anything
+  wait [options] [stack]       wait until a commit or a descendant of it is rolled out
+  history [options] [stack]    list the rollouts of each stack, and its last good commit
+  validate [options] [path]    check the configuration and the manifests; needs no cluster
+  explain [name...]            show what a configuration key, an annotation or a code means, and
+                               what to do
 
 During an incident:
-  rollback [options] [stack]  return a stack to its last good commit, until Git has a fix
-  suspend [options] [stack]   suspend a stack: keep watching it, but apply no changes
-  resume [options] [stack]    resume a suspended stack, or end its rollback
-  hotfix [options] <id>       let manual edits of one object stay live for a while, and propose them
-                              to Git
-  restart [options] <id>      replace the pods of a workload, without applying a held change
-  retry [options] [stack]     run a stack's failed hooks and tests again
+  rollback [options] [stack]   return a stack to its last good commit, until Git has a fix
+  suspend [options] [stack]    suspend a stack: keep watching it, but apply no changes
+  resume [options] [stack]     resume a suspended stack, or end its rollback
+  hotfix [options] <id>        let manual edits of one object stay live for a while, and propose
+                               them to Git
+  restart [options] <id>       replace the pods of a workload, without applying a held change
+  retry [options] [stack]      run a stack's failed hooks and tests again
+  restore [options] <file...>  create the missing objects of a backup, data and Secrets first
 
 Look closer:
-  drift [stack]               explain each difference between the cluster and Git, without writing
-                              anything
-  blame <id>                  show which field manager owns each field of an object, since when, and
-                              whether it is allowed
-  graph [stack]               show the dependency graph in rollout order, as text, Mermaid or JSON
-  consumers <id>              show which workloads use a Secret or ConfigMap, and whether they
-                              restart when it changes
-  fleet [options] <url>       show what each cluster runs, from the reports in a repository
+  drift [stack]                explain each difference between the cluster and Git, without writing
+                               anything
+  blame <id>                   show which field manager owns each field of an object, since when,
+                               and whether it is allowed
+  graph [stack]                show the dependency graph in rollout order, as text, Mermaid or JSON
+  consumers <id>               show which workloads use a Secret or ConfigMap, and whether they
+                               restart when it changes
+  fleet [options] <url>        show what each cluster runs, from the reports in a repository
 
 Change what Lockstep manages:
-  switch [options] [stack]    take over from Flux or Argo CD, or hand back to it
-  adopt [options] [ids...]    copy drift from the cluster into the manifests of a Git working tree
-  release [options] [id]      stop managing an object or a stack, without deleting it
-  disown [options] <id>       remove the owner references that Wave added to a Secret or ConfigMap
+  switch [options] [stack]     take over from Flux or Argo CD, or hand back to it
+  adopt [options] [ids...]     copy drift from the cluster into the manifests of a Git working tree
+  release [options] [id]       stop managing an object or a stack, without deleting it
+  disown [options] <id>        remove the owner references that Wave added to a Secret or ConfigMap
 
 Set up:
-  init [options] [url]        write a configuration file for a repository, or from Flux or Argo CD
-  check [options] [stack]     test the cluster, Git, the forge token, rendering and permissions
-  install [options]           print the manifests and roles that run the agent in the cluster
-  run [options] [stack]       run the agent until it is stopped
-  login [options] [url]       log in to an agent's status page with a browser, for commands with
-                              --server
-  logout [url]                end the login to an agent's status page
-  completion <shell>          print a shell completion script
+  init [options] [url]         write a configuration file for a repository, or from Flux or Argo CD
+  check [options] [stack]      test the cluster, Git, the forge token, rendering and permissions
+  install [options]            print the manifests and roles that run the agent in the cluster
+  run [options] [stack]        run the agent until it is stopped
+  login [options] [url]        log in to an agent's status page with a browser, for commands with
+                               --server
+  logout [url]                 end the login to an agent's status page
+  completion <shell>           print a shell completion script
 
 Try it without a cluster:
-  demo [options]              demonstrate an upgrade, drift and a fight over a field on an embedded
-                              cluster
-  cluster                     run only the embedded cluster, for kubectl, until it is stopped
+  demo [options]               demonstrate an upgrade, drift and a fight over a field on an embedded
+                               cluster
+  cluster                      run only the embedded cluster, for kubectl, until it is stopped
 
 About Lockstep:
-  version                     print the version
-  help [command]              print help for a command
+  version                      print the version
+  help [command]               print help for a command
 
 Options:
-  --version                   print the version
-  --config <file>             path to the configuration file (default: "agent.config.yaml")
-  -o, --output <format>       text or json; markdown for plan and fleet; mermaid for graph;
-                              helm-values for install (default: "text")
-  --stack <name>              limit the command to this stack
-  -n, --namespace <name>      the namespace of an object or source, or of the stacks to select
-  --context <name>            the kubeconfig context to use
-  --kubeconfig <file>         the kubeconfig file to use
-  --agent <namespace>         use the agent installed there, or namespace/name, instead of a file
-  --server <url>              use an agent's status page, instead of a file and a kubeconfig
-  --ca-file <file>            more CA certificates, for --server or init
-  -h, --help                  print this help
+  --version                    print the version
+  --config <file>              path to the configuration file (default: "agent.config.yaml")
+  -o, --output <format>        text or json; markdown for plan and fleet; mermaid for graph;
+                               helm-values for install (default: "text")
+  --stack <name>               limit the command to this stack
+  -n, --namespace <name>       the namespace of an object or source, or of the stacks to select
+  --context <name>             the kubeconfig context to use
+  --kubeconfig <file>          the kubeconfig file to use
+  --agent <namespace>          use the agent installed there, or namespace/name, instead of a file
+  --server <url>               use an agent's status page, instead of a file and a kubeconfig
+  --ca-file <file>             more CA certificates, for --server or init
+  -h, --help                   print this help
 `;
 
 const SYNC_HELP = `Usage: lockstep sync [options] [target]
@@ -384,7 +385,7 @@ function parse(name: string, ...words: readonly string[]): Parsed<Command> {
 describe("a stack as the argument or as --stack", () => {
   /** The commands whose argument is something else, or that have none. */
   const OTHERS =
-    "fetch fleet blame consumers hotfix restart login logout disown explain cluster demo init install".split(
+    "fetch fleet blame consumers hotfix restart login logout disown restore explain cluster demo init install".split(
       " ",
     );
   /** Their argument may also be a folder, which only the command can tell. */
