@@ -21,8 +21,9 @@ import { explainLocalOnly } from "./remote/links.ts";
 /** Every command except `help`, `version` and `completion`, which only print a text. */
 type RunnableCommand = Exclude<Command, { readonly text: string }>;
 
-/** The commands that find child stacks themselves, or need none. */
 type ServerOnlyName = "login" | "logout" | "fetch";
+
+/** The commands that find child stacks themselves, or need none. */
 type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
 /**
