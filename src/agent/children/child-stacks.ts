@@ -346,6 +346,7 @@ export class ChildStacks {
       searchChanges: async (files) => this.starting.searchChanges(config, files, ports),
     });
     if (state !== "pending") this.projects.onPublished(config.name, stack, tip.commit);
+    if (this.feedOf(config.name).record.isProvisional === true) stack.projectHold.check();
     background.watch(this.starting.search(this.#listNewApplications(config), ports, true));
   }
 

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
@@ -58,6 +59,8 @@ export class ParentFeed {
   #record = FIRST_RECORD;
   /** The tip at which provisional declarations were last withdrawn. */
   #withdrawnAt: string | undefined;
+  /** The limits under which the parent last accepted or rejected a tip. */
+  #limits: StackConfig["allow"];
   /** The children that were refused a commit. */
   readonly #heldChildren = new Set<string>();
   /** The descendants that wait for a commit which the parent has fetched, but not published. */
@@ -232,6 +235,7 @@ export class ParentFeed {
     );
     this.#recordUnchanged(previous, record);
     if (withdrawal !== undefined) this.#withdrawnAt = own.tip.commit;
+    if (["valid", "invalid"].includes(own.tip.state)) this.#limits = parent.setup.config.allow;
     const isProvisional = withdrawal === undefined && this.#checkProject(parent, record);
     this.#record = {
       ...record,
@@ -264,12 +268,16 @@ export class ParentFeed {
   }
 
   /**
-   * A rejected Application returns to the declarations of its recorded revision. It does so once for each
-   * tip, because the project that rejects it may go with them.
+   * If new limits reject an Application or its commit, it returns to the declarations of its recorded revision. It
+   * does so once for each tip, because the project that rejects it may go with them.
    */
   #findWithdrawal(parent: RunningStack): { readonly declarations: undefined } | undefined {
-    const isRejected = this.#record.isProvisional === true && hasInvalidDeclaration(parent);
-    const isFirstTime = this.#withdrawnAt !== parent.source.tip;
+    if (this.#record.isProvisional !== true) return undefined;
+    const { setup, source } = parent;
+    const isRejected =
+      hasInvalidDeclaration(parent) ||
+      (source.target.tip.state === "invalid" && !dequal(setup.config.allow, this.#limits));
+    const isFirstTime = this.#withdrawnAt !== source.tip;
     return isRejected && isFirstTime ? { declarations: undefined } : undefined;
   }
 

@@ -100,6 +100,8 @@ export class ProjectRelatives {
     if (parent?.tool?.name !== "argocd" || parent.invalid !== undefined) return;
     const declaration = this.#lookup.tree().lastGood.get(name);
     if (declaration !== undefined) this.#admitted.add(declaration);
+    // Until the stack has published under these limits, its record is that of earlier ones.
+    if (this.#isBehind(name)) return;
     if (this.#lookup.feedOf(name)?.confirm() === true) this.#requeueWaiters(name);
   }
 

@@ -185,6 +185,28 @@ test("a rejected app of apps starts no child of its rejected commit, also after 
   expect(agent.values()).toEqual({ web: "2", new: "1" });
 });
 
+test.each<[string, Record<string, string>]>([
+  ["sound", {}],
+  ["broken", { "apps/broken.yaml": "{" }],
+])("a %s commit whose project forbids Applications starts no new one", async (_, files) => {
+  const agent = await runWithSlowSibling(APPS);
+  const ban = { namespaceResourceBlacklist: [{ group: "argoproj.io", kind: "Application" }] };
+  await agent.push({ "slow/p.yaml": project(ban), ...NEW_CHILD, ...files });
+  await agent.clock.advance(30_000);
+  expect(agent.values()).toEqual({ web: "1" });
+
+  await agent.push({ "slow/p.yaml": project() });
+  await agent.clock.advance(30_000);
+  expect(agent.values()).toEqual({ web: "1", new: "1" });
+});
+
+test("an app of apps starts its new child under a project that the same commit changes", async () => {
+  const agent = await runWithSlowSibling(APPS);
+  await agent.push({ "slow/p.yaml": project(), ...NEW_CHILD });
+  await agent.clock.advance(30_000);
+  expect(agent.values()).toEqual({ web: "1", new: "1" });
+});
+
 test("an app of apps that its own new child's project rejects comes to rest", async () => {
   const { "slow/p.yaml": _, ...apps } = APPS;
   const agent = await runWithSlowSibling(apps);
