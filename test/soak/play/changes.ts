@@ -6,7 +6,7 @@ import { KubeError } from "../../support/cluster/kube-client.ts";
 import { programPath } from "../../support/real/programs.ts";
 import type { ChartRepository } from "./charts.ts";
 import type { Cluster } from "./cluster.ts";
-import { type App, filesOf, firstApp, folderOf } from "./fleet.ts";
+import { type App, filesOf, firstApp, folderOf, imageTagOf } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
 import { externalSecretOf } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
@@ -132,8 +132,8 @@ export class Changes {
   #recentNamespaces: readonly string[] = [];
   /** The namespaces of the children that random changes leave alone. */
   #reserved: readonly string[] = [];
-  /** By namespace: when the Secret that is not in Git was last rotated. */
-  readonly rotatedAtMs = new Map<string, number>();
+  /** By namespace: when the version, or the Secret that is not in Git, last changed. */
+  readonly changedAtMs = new Map<string, number>();
   #editCount = 0;
 
   constructor(random: Random, childCount: number, deps: Deps) {
@@ -203,7 +203,7 @@ export class Changes {
     } else if (change === "rotate live Secret") {
       const app = this.#pick(isDeclared);
       await cluster.apply(externalSecretOf(app, recorder));
-      this.rotatedAtMs.set(app.namespace, Date.now());
+      this.changedAtMs.set(app.namespace, Date.now());
     } else {
       const { fits, edit, countMax = 1 }: CommitKind = COMMITS[change];
       const length = 1 + this.random.int(countMax);
@@ -247,6 +247,10 @@ export class Changes {
     const { forge, charts } = this.#deps;
     for (const app of apps.filter((each) => each.isPublished)) await charts.publish(folderOf(app));
     await forge.push(subject, filesOf(apps, forge.gitUrl, charts.url));
+    for (const [index, app] of apps.entries()) {
+      const hasNewVersion = imageTagOf(app) !== imageTagOf(this.apps[index] ?? app);
+      if (hasNewVersion) this.changedAtMs.set(app.namespace, Date.now());
+    }
     this.#previous = { subject, apps: this.apps };
     this.apps = apps;
   }

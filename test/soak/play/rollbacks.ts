@@ -9,8 +9,8 @@ import type { SoakSetup } from "./schedule.ts";
 const ROLLBACK_LIMIT_MS = 180_000;
 /** The crash begins at a random time before this, so that it meets different faults. */
 const CRASH_DELAY_MS_MAX = 60_000;
-/** Until pods have run this long with a rotated Secret, it may explain a later crash, and no rollback is due. */
-const SECRET_PROOF_MS = 2 * CRASH_DELAY_MS_MAX;
+/** Until pods have run this long, a rotated Secret may explain a later crash, and their version is no rollback's target. */
+const PROOF_MS = 3 * CRASH_DELAY_MS_MAX;
 /** The manual calls this many crashes in a row a loop. */
 const LOOP_CRASHES = 3;
 /** How long a crashing container stays down, and then up. */
@@ -36,7 +36,7 @@ export class BadReleases {
     this.#apps = {
       "late-crash": changes.reserve(
         ({ namespace, rollsBack }) =>
-          rollsBack && Date.now() > (changes.rotatedAtMs.get(namespace) ?? 0) + SECRET_PROOF_MS,
+          rollsBack && Date.now() > (changes.changedAtMs.get(namespace) ?? 0) + PROOF_MS,
       ),
       request: changes.reserve(() => true),
     };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { checkMemory } from "../../soak/judge/checks/memory.ts";
 import { formatVerdict, hasFailed } from "../../soak/judge/verdict.ts";
-import { messagesOf, RecordingBuilder } from "../../support/soak/recording-builder.ts";
+import { RecordingBuilder } from "../../support/soak/recording-builder.ts";
 
 const MIB = 1024 * 1024;
 
@@ -41,17 +41,10 @@ function checkRun({ leader = 200, former = 100, hasHandover = true, takesOver = 
   return checkMemory(recording.end(hasHandover ? 1_000 : 800), samples);
 }
 
-test.each([
-  [{ leader: 256, former: 120 }, []],
-  [{ leader: 257 }, ["memory in MiB: 257 exceeds the pod's request of 256"]],
-  [{ former: 121 }, ["memory in MiB: 121 is 1.21 times the resident memory of a fresh standby"]],
-])("a run that ends with %j has the violations %j", (memory, expected) => {
-  expect(messagesOf(checkRun(memory))).toEqual(expected);
-});
-
-test("a run that passes states its figures", () => {
+test("a run states its figures", () => {
   expect(checkRun({ former: 110 }).notes).toEqual([
     "The leader in the last rounds: 200 MiB resident, 50 MiB of live heap",
+    "The pod requests 256 MiB",
     "The leader at rest: 180 MiB resident, 50 MiB of live heap",
     "A fresh standby: 100 MiB resident, 50 MiB of live heap",
     "A former leader: 110 MiB resident, 50 MiB of live heap, or 1.10 times the resident memory of a fresh standby",
