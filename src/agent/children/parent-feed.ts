@@ -234,8 +234,7 @@ export class ParentFeed {
       },
     );
     this.#recordUnchanged(previous, record);
-    if (withdrawal !== undefined) this.#withdrawnAt = own.tip.commit;
-    if (["valid", "invalid"].includes(own.tip.state)) this.#limits = parent.setup.config.allow;
+    this.#recordVerdict(own.tip, parent.setup.config, withdrawal !== undefined);
     const isProvisional = withdrawal === undefined && this.#checkProject(parent, record);
     this.#record = {
       ...record,
@@ -279,6 +278,11 @@ export class ParentFeed {
       (source.target.tip.state === "invalid" && !dequal(setup.config.allow, this.#limits));
     const isFirstTime = this.#withdrawnAt !== source.tip;
     return isRejected && isFirstTime ? { declarations: undefined } : undefined;
+  }
+
+  #recordVerdict(tip: Target<unknown>["tip"], { allow }: StackConfig, isWithdrawn: boolean): void {
+    if (isWithdrawn) this.#withdrawnAt = tip.commit;
+    if (tip.state === "valid" || tip.state === "invalid") this.#limits = allow;
   }
 
   get #given(): Parameters<AheadTracker["update"]>[1] {
