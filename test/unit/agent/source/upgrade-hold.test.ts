@@ -95,10 +95,10 @@ describe("a Kustomization that the new rules render differently", () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
     const { source } = agent.stackOf("web");
-    const hold = source.pins.upgradeHold.forPlanner;
+    const hold = source.pins.upgradeHold.forPlanner.upgrade;
     await source.activate();
     expect(hold.isHeld).toBe(true);
-    expect(source.pins.upgradeHold.forPlanner).toBe(hold);
+    expect(source.pins.upgradeHold.forPlanner.upgrade).toBe(hold);
   });
 
   test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {

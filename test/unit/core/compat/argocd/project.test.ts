@@ -72,7 +72,7 @@ test.each([
     false,
   ],
   ["permits its ConfigMap", {}, true, true],
-  ["is never read, until the wait times out", {}, false, true],
+  ["is in its files, and is never read", {}, false, false],
 ])(
   "an Application waits for a starting stack whose default project %s",
   async (_, spec, finishesStarting, isApplied) => {
