@@ -46,7 +46,7 @@ export class IdleCollection {
     this.#heap = heap;
   }
 
-  /** Much has become garbage, which the heap's size does not show. */
+  /** Forces a collection at the next quiet check. Dropping objects does not make the heap grow. */
   expectGarbage(): void {
     this.#sizeBytes = 0;
   }
@@ -71,7 +71,7 @@ export class IdleCollection {
 
 let running: IdleCollection | undefined;
 
-/** Tells the process's collection, if it has one. */
+/** See `IdleCollection.expectGarbage`. It does nothing unless `collectWhenIdle` is running. */
 export function expectGarbage(): void {
   running?.expectGarbage();
 }

@@ -41,7 +41,7 @@ const DELAY_MS = 2_000;
 interface PublishOptions {
   /** Whether a child may need `changedSinceUpgrade`, which costs a render. */
   readonly isUpgradeAwaited: boolean;
-  /** Is awaited before any child gets the commit. */
+  /** Searches the changed files for AppProjects. It is awaited before any child gets the commit. */
   readonly searchChanges: (files: TreeChanges) => Promise<void>;
 }
 

@@ -90,7 +90,7 @@ export function isPartOfChange(item: ObjectState, { snapshot }: PlanContext): bo
 
 type Denied = ReadonlyMap<ObjectKey, DeniedRequest>;
 
-/** Some platforms grant the rights in a namespace to whoever creates it. */
+/** Some platforms give the account that creates a namespace the permissions in it. */
 function isInNewNamespace(key: ObjectKey, denied: Denied, context: PlanContext): boolean {
   const item = context.states.get(key);
   return (item ? findNamespaceAndCrd(item, context) : []).some(

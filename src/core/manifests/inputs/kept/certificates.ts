@@ -389,7 +389,7 @@ function issue(
   { cryptography, nowMs }: Context,
 ): readonly KeyPair[] {
   const { certificate, isSelfSigned } = generated;
-  // Nobody can trust a random CA that the chart stores nowhere, so its own signature is as good.
+  // If the chart generates a CA and does not store it, no client has that CA, so the certificate can be self-signed.
   const signsItself = isSelfSigned || (issuer === undefined && !hasFixedIssuer(generated));
   const issuerKey = signsItself ? key : issuer?.key;
   if (issuerKey === undefined || certificate.notAfterMs <= certificate.notBeforeMs) return [];
