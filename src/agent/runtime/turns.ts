@@ -13,8 +13,8 @@ export async function takeTurn(): Promise<void> {
   await oneAtATime(async () => setImmediate());
 }
 
-/** A step of a small stack takes less than a millisecond. */
-const GROUP_SIZE = 32;
+/** A step of a small stack can take a few milliseconds, and several times that while V8 marks a large heap. */
+const GROUP_SIZE = 8;
 
 /**
  * A `takeTurn` for a crowd of callers with little work each. They resume in groups, and only one group queues

@@ -33,12 +33,14 @@ export function withLeaf(
   const states = [...(input.states?.values() ?? [])];
   if (states.some((each) => each !== "foreign" && names.has(each.parent))) return undefined;
   // The last stack to start completes the index, which ends the wait of others for missing objects.
-  const isIndexComplete = !tree.stacks.some(
+  // Stacks start in order, so the search begins at the end.
+  const starting = tree.stacks.findLast(
     (each) =>
       input.isStarting?.(each) === true &&
       declaresChildren(each) &&
       (each.parent?.isRemoved ?? each.parent?.invalid) === undefined,
   );
+  const isIndexComplete = starting === undefined;
   const hasChildren = tree.stacks.some(({ parent }) => parent?.name === name);
   if (hasChildren || isIndexComplete !== tree.toolObjects?.isComplete) return undefined;
   if (tree.children.has(name) && before !== undefined) return tree;
