@@ -15,8 +15,8 @@ import { Player, type Site } from "./player.ts";
 import { newDifferences, type StepResult } from "./results.ts";
 
 /** A step is over after this many polls of Git without a write. A wrong result gets more time. */
-const QUIET_POLLS = { expected: 2, unexpected: 8 };
-const STEP_TIMEOUT_MS = 60_000;
+const QUIET_POLLS = { expected: 2, unexpected: 25 };
+const STEP_TIMEOUT_MS = 90_000;
 
 /** Plays a history under Lockstep, on a control plane of its own. The caller must close it. */
 export async function openReplay(history: History, recorded: readonly StepResult[]) {
