@@ -1,4 +1,5 @@
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import { shortCommit } from "../../../model/base/text.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { findEarlierManifest } from "../../context/plan-context.ts";
 import { isConfirmed } from "../../policy/confirmation.ts";
@@ -17,11 +18,16 @@ export function checkIgnoredFile(subject: PruneSubject): PruneCheck {
   if (snapshot.isRollback === true || isConfirmed(orphan.object, snapshot)) return PASS;
   const { value: manifest, queries } = findEarlierManifest(orphan.ref, commit, context);
   if (manifest === undefined || manifest === "unreachable") {
-    const detail = `its commit ${commit.slice(0, 10)} cannot be read, and its file may only be ignored`;
+    const detail = `its commit ${shortCommit(commit)} cannot be read, and its file may only be ignored`;
     return holdWith({ why: { code: "Held", detail } }, "event", queries);
   }
-  if (manifest === "lost" || !ignoredFiles.includes(manifest.location.file)) return PASS;
+  if (manifest === "lost") return PASS;
+  if (!snapshot.memos.call(toSet, ignoredFiles).has(manifest.location.file)) return PASS;
   const detail = `its file ${manifest.location.file} is still in Git, but is now ignored`;
   const { parts } = requestFor([{ code: "Held", detail }], snapshot.rules.name, snapshot);
   return holdUntilConfirmed(subject, parts, "event");
+}
+
+function toSet(files: readonly string[]): ReadonlySet<string> {
+  return new Set(files);
 }
