@@ -1,4 +1,4 @@
-import type { JsonObject } from "../model/object/json.ts";
+import { type JsonObject, textAt, valueAt } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey } from "../model/object/object-id.ts";
 
@@ -15,7 +15,14 @@ interface RolloutFacts {
    * The copy of the workload (the primary) serves in its place, and gets a change only after an analysis.
    * `manager` writes the primary. `ignoredKeys` matches the keys in which the two templates may differ.
    */
-  readonly primary?: { readonly manager: string; readonly ignoredKeys: RegExp };
+  readonly primary?: {
+    readonly manager: string;
+    readonly ignoredKeys: RegExp;
+    /** Whether the primary has taken the target's place. */
+    readonly serves: (resource: JsonObject, target: JsonObject | undefined) => boolean;
+    /** Keeps the resource until the target is ready, and its Service selects the target again. */
+    readonly revertFinalizer: string;
+  };
   /** Status fields of this kind that change as a rollout moves towards its end. */
   readonly progressFields?: readonly string[];
   /** The annotation that marks an old ReplicaSet as kept running for a rollback. */
@@ -48,6 +55,7 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
     // https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/util.go
     // https://github.com/fluxcd/flagger/blob/HEAD/pkg/canary/daemonset_controller.go
     // https://github.com/fluxcd/flagger/blob/HEAD/pkg/controller/scheduler.go
+    // https://github.com/fluxcd/flagger/blob/HEAD/pkg/controller/finalizer.go
     "Canary.flagger.app",
     {
       templateRef: "targetRef",
@@ -57,6 +65,8 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
         // `kubectl rollout restart` may be used on either workload.
         ignoredKeys:
           /toolkit\.fluxcd\.io|^(?:flagger-id|flagger\.app\/scale-to-zero|kubectl\.kubernetes\.io\/restartedAt|lockstep\.dev\/restarted-at)$/,
+        serves: hasFlaggerTakenOver,
+        revertFinalizer: "finalizer.flagger.app",
       },
       // `failedChecks` ends the analysis when it reaches the threshold.
       progressFields: ["iterations", "failedChecks"],
@@ -72,6 +82,17 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
   // https://github.com/external-secrets/external-secrets/blob/HEAD/pkg/controllers/pushsecret/pushsecret_controller.go
   ["PushSecret.external-secrets.io", { observesGenerationOnlyOnSuccess: true }],
 ]);
+
+/** Flagger stops the target before it writes the routes, and stays `Initializing` if those fail. */
+function hasFlaggerTakenOver(canary: JsonObject, target: JsonObject | undefined): boolean {
+  const phase = textAt(canary, "status", "phase") ?? "";
+  if (phase !== "Initializing") return phase !== "";
+  const nodeSelector = valueAt(target, "spec", "template", "spec", "nodeSelector");
+  return (
+    valueAt(target, "spec", "replicas") === 0 ||
+    valueAt(nodeSelector, "flagger.app/scale-to-zero") !== undefined
+  );
+}
 
 export function rolloutFactsOf(object: JsonObject): RolloutFacts {
   return ROLLOUT_FACTS.get(kindKey(idOf(object))) ?? {};

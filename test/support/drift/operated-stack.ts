@@ -1,5 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { DeleteRequest } from "../../../src/ports/cluster-port.ts";
+import { setStateText } from "../agent/pins.ts";
 import { editObject, withStatus } from "../agent/server-side-apply.ts";
 import { FakeRestartStack } from "../restarts/fake-restart-stack.ts";
 
@@ -25,6 +26,12 @@ export class OperatedStack extends FakeRestartStack {
 
   async editAs(manager: string, id: string, patch: JsonObject): Promise<void> {
     this.cluster.put(editObject(this.live(id), manager, patch));
+    await this.settle();
+  }
+
+  async confirmPrune(): Promise<void> {
+    setStateText(this.cluster, this.status.name, "confirmedPrune", this.status.revision);
+    await this.restartAgent();
     await this.settle();
   }
 

@@ -17,6 +17,7 @@ import { checkRollouts } from "./rollouts.ts";
 import { checkRunningHook } from "./running-hook.ts";
 import { checkRunningJob } from "./running-job.ts";
 import { checkSecretDeletion } from "./secret-deletion.ts";
+import { checkServingPods } from "./serving-pods.ts";
 import { checkStackRollouts } from "./stack-rollouts.ts";
 import { checkStaleState } from "./stale-state.ts";
 import type { PruneHold, PruneSubject } from "./subject.ts";
@@ -46,6 +47,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkConfirmation,
     checkIgnoredFile,
     checkUsualClaimOwner,
+    checkServingPods,
     checkChildRemoval,
     checkReplacingStack,
     checkDependents,

@@ -231,6 +231,7 @@ test("a failed Canary can be pruned", async () => {
   const stack = await open();
   await fail(stack, { version: "1.2.0" });
   await stack.commit(...manifestsOf({ version: "1.2.0", canary: [] }));
+  await stack.confirmPrune();
   expect(stack.live(CANARY)).toEqual({});
 });
 
