@@ -228,6 +228,15 @@ export class ChildStacks {
     return [...(parent?.lineage ?? []), name].some((each) => released.has(each));
   }
 
+  /** Like `isReleasedFrom`, but false while the window holds a later declaration. */
+  followsTipOf(ancestor: string, { name, parent }: StackConfig): boolean {
+    const { released } = this.#lookup.recordOf(ancestor);
+    const release = [...(parent?.lineage ?? []), name]
+      .map((each) => released.get(each))
+      .find(Boolean);
+    return release !== undefined && release.isHeld !== true;
+  }
+
   /** Whether a relative has begun to roll out `commit` by a trailer that overrides an ancestor's window. */
   hasOverrideBegun({ parent }: StackConfig, commit: string): boolean {
     return (parent?.lineage ?? []).some(

@@ -26,7 +26,7 @@ import {
   targetForChildren,
 } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
-import { findWindowOverrides } from "./window-overrides.ts";
+import { updateWindowOverrides } from "./window-overrides.ts";
 import { WokenChildren } from "./woken-children.ts";
 
 /** How long a child waits for its parent's fetch before it reports `held-by-parent`. */
@@ -219,6 +219,7 @@ export class ParentFeed {
     if (changes !== undefined) await searchChanges(changes.files);
     const changedSinceUpgrade =
       active && (await pins.upgradeHold.findChangedChildren(active, isUpgradeAwaited));
+    const overrides = await updateWindowOverrides(this.#name, parent, this.#family, !!ahead);
     if (this.#family.running(this.#name) !== parent || parent.source.active !== active) return;
     const untouched = isNew ? findUntouched(this.#name, changes, this.#family) : undefined;
     const record = nextRecord(
@@ -230,7 +231,7 @@ export class ParentFeed {
         staysAt: untouched ?? previous.staysAt,
         ahead,
         ownCommit: own.commit,
-        overrides: ahead ? undefined : findWindowOverrides(this.#name, parent, this.#family),
+        overrides,
       },
     );
     this.#recordUnchanged(previous, record);

@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import type { Declaration, Declarations } from "../../core/config/children/declarations.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { withEnvironments } from "../../core/config/children/environments.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
@@ -8,13 +8,8 @@ import type { RolloutRecord } from "../../core/report/documents/rollout-record.t
 import { explainUnreadTip } from "../../core/report/messages/errors.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
+import type { ChildRelease } from "../source/released-children.ts";
 import type { Ahead } from "./ahead.ts";
-
-/** A child's part of the parent's tip. */
-interface Release {
-  readonly commit: string;
-  readonly declaration: Declaration;
-}
 
 /** How a parent's rollback divides its children. */
 interface Division {
@@ -41,9 +36,10 @@ export interface ParentRecord {
   readonly staysAt: ReadonlyMap<string, string>;
   /**
    * The children that a trailer has released from the window that holds the parent. They follow the parent's
-   * tip, and the window that they inherit holds its later commits. `undefined` while no such tip is known.
+   * tip until it changes their declaration, and the window that they inherit holds its later commits.
+   * `undefined` while no such tip is known.
    */
-  readonly released: ReadonlyMap<string, Release | undefined>;
+  readonly released: ReadonlyMap<string, ChildRelease | undefined>;
   /** The tip, once a child that its trailer names has begun to roll it out. */
   readonly begunOverride?: string | undefined;
   /** Why the parent has no commit to give. */
@@ -82,20 +78,8 @@ export const FIRST_RECORD: ParentRecord = {
   pin: {},
 };
 
-/** What may release children from the window that holds their parent. */
-export interface WindowOverrides {
-  /** The children that the tip's trailer names. */
-  readonly named: readonly string[];
-  /** The children that have rolled out a later commit than their parent, by an earlier trailer. */
-  readonly ahead: readonly string[];
-  readonly tip:
-    | {
-        readonly commit: string;
-        readonly declarations: Declarations | undefined;
-        readonly hasBegun: boolean;
-      }
-    | undefined;
-}
+/** What trailers have released from the window that holds the parent. */
+export type WindowOverrides = Pick<ParentRecord, "released" | "begunOverride">;
 
 export type ParentTarget = Pick<Target<unknown>, "kind" | "commit" | "state" | "tip" | "pin">;
 
@@ -130,7 +114,7 @@ interface ParentFacts extends Pick<ParentRecord, "declarations" | "staysAt"> {
 export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRecord {
   const { target, staysAt } = facts;
   const { commit, pin, state } = target;
-  const released = findReleases(previous, facts);
+  const { released, begunOverride } = facts.overrides ?? FIRST_RECORD;
   const isAhead = facts.ahead !== undefined;
   const common = {
     ...nextDeclarations(previous, facts, released),
@@ -143,7 +127,7 @@ export function nextRecord(previous: ParentRecord, facts: ParentFacts): ParentRe
       commit,
       staysAt,
       released,
-      begunOverride: facts.overrides?.tip?.hasBegun ? facts.overrides.tip.commit : undefined,
+      begunOverride,
       pin: { ...pin, ...window },
     };
     return { ...common, ...given, hold: undefined, rejectedTip: "" };
@@ -208,23 +192,6 @@ export function explainHold({ kind, tip }: ParentTarget): string {
   return tip.state === "invalid" ? `rejects commit ${shortCommit(tip.commit)}` : NOT_READ;
 }
 
-/** A release lasts until the parent moves on. It neither adds a child nor removes one. */
-function findReleases(
-  previous: ParentRecord,
-  { target, declarations, overrides }: ParentFacts,
-): ParentRecord["released"] {
-  if (overrides === undefined) return FIRST_RECORD.released;
-  const { named, ahead, tip } = overrides;
-  const released = new Map(previous.commit === target.commit ? previous.released : []);
-  for (const name of new Set([...released.keys(), ...named, ...ahead])) {
-    if (declarations?.children.some((each) => each.name === name) !== true) continue;
-    const declaration = tip?.declarations?.children.find((each) => each.name === name);
-    if (tip && declaration) released.set(name, { commit: tip.commit, declaration });
-    else if (ahead.includes(name)) released.set(name, released.get(name));
-  }
-  return released;
-}
-
 function withReleases(
   declarations: Declarations | undefined,
   released: ParentRecord["released"],
@@ -255,17 +222,18 @@ export function pinFor(record: ParentRecord, child: string): PinForChildren {
   const { isAhead, pin, released } = record;
   if (isAhead && !isPinnedChild(record, child)) return pinOfChildAhead(record, child);
   if (!released.has(child)) return pin;
-  const { commit } = released.get(child) ?? {};
+  const { commit, isHeld } = released.get(child) ?? {};
   // The child's declaration is from another commit, so a change of it is a change in Git.
   const declared = [...(pin.origin?.declared ?? []), commit];
   const origin = pin.origin && { ...pin.origin, declared };
-  // A child cannot follow a tip that removes it, so the parent's window holds it again.
+  // A child cannot follow a tip that removes or redeclares it, so the parent's window holds it again.
   const window = commit !== pin.window?.commit && pin.window;
   return {
     isReleased: true,
     origin,
     isSourceUnread: pin.isSourceUnread,
     ...(window && { window }),
+    ...(isHeld && { isBehindTip: true }),
   };
 }
 
@@ -312,6 +280,7 @@ export function comparePins(a: ParentRecord, b: ParentRecord): (child: string) =
     isPinnedChild(a, child) !== isPinnedChild(b, child) ||
     heldStacks?.has(child) === true ||
     a.released.has(child) !== b.released.has(child) ||
+    a.released.get(child)?.isHeld !== b.released.get(child)?.isHeld ||
     (b.released.has(child) && a.begunOverride !== b.begunOverride);
 }
 

@@ -1,21 +1,79 @@
+import type { Declaration } from "../../core/config/children/declarations.ts";
 import { sharesCommitOf } from "../../core/config/children/record.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import type { Checkout } from "../source/checkout.ts";
+import { type ChildRelease, findChild, haveSameSettings } from "../source/released-children.ts";
 import type { Family } from "./affected-children.ts";
 import type { WindowOverrides } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/** `undefined` unless the parent's own window holds it. Its rollback applies to every child. */
-export function findWindowOverrides(
+/**
+ * Decides which children are released, and stores that before any of them gets a commit. A release lasts
+ * until the parent moves on.
+ * @param isAhead Whether all children follow the tip anyway.
+ * @returns `undefined` unless the parent's own window holds it. Its rollback applies to every child.
+ * @throws {ClusterError}
+ */
+export async function updateWindowOverrides(
   parent: string,
-  { source: { pins, target, tipRevision } }: RunningStack,
+  { source }: RunningStack,
   family: Family,
-): WindowOverrides | undefined {
+  isAhead: boolean,
+): Promise<WindowOverrides | undefined> {
+  const { releasedChildren } = source.pins;
+  if (isAhead || source.target.kind === "tip") await releasedChildren.store(new Map());
+  const trailers = isAhead ? undefined : readTrailers(parent, source, family);
+  if (trailers === undefined) return undefined;
+  const { active, held, tipRevision: tip } = source;
+  const { named, ahead, begunOverride } = trailers;
+  const releases = new Map(await releasedChildren.read());
+  const released = new Map<string, ChildRelease | undefined>();
+  for (const name of new Set([...releases.keys(), ...named, ...ahead])) {
+    // A release neither adds a child nor removes one.
+    const own = findChild(held.declarations ?? active?.declarations, name);
+    if (own === undefined) continue;
+    const release = nextRelease(own, releases.get(name), tip, named.includes(name));
+    if (release !== undefined) releases.set(name, release);
+    // Without a release to keep, a child that the tip redeclares is held like its siblings.
+    else if (findChild(tip?.declarations, name)) continue;
+    released.set(name, release?.declaration && release);
+  }
+  await releasedChildren.store(releases);
+  return { released, begunOverride };
+}
+
+/** @param own The child's declaration in the parent's revision. */
+function nextRelease(
+  own: Declaration,
+  last: ChildRelease | undefined,
+  tip: Checkout | undefined,
+  isNamed: boolean,
+): ChildRelease | undefined {
+  if (tip === undefined) return last;
+  const declaration = findChild(tip.declarations, own.name);
+  return declaration && (isNamed || haveSameSettings(last?.declaration ?? own, declaration))
+    ? { commit: tip.desired.revision, declaration }
+    : last && { ...last, isHeld: true };
+}
+
+interface Trailers extends Pick<WindowOverrides, "begunOverride"> {
+  /** The children that the tip's trailer names, or an earlier one that still counts. */
+  readonly named: readonly string[];
+  /** The children that have rolled out a later commit than their parent, by an earlier trailer. */
+  readonly ahead: readonly string[];
+}
+
+function readTrailers(
+  parent: string,
+  { pins, target, tipRevision }: RunningStack["source"],
+  family: Family,
+): Trailers | undefined {
   if (target.kind !== "pinned" || target.cause !== "window") return undefined;
-  const { declarations, desired, message = "" } = tipRevision ?? {};
+  const { desired, message = "" } = tipRevision ?? {};
   const mayOverride = target.pin.window?.status.mayOverride === true;
   const parentRollouts = parseRollouts(historyOf(parent, family));
   const ancestors = [...(family.tree().byName.get(parent)?.parent?.lineage ?? []), parent];
@@ -48,7 +106,7 @@ export function findWindowOverrides(
     named.length > 0 &&
     findChildrenToward(parent, family, (name) => listOverridesAhead(name).includes(commit)).length >
       0;
-  return { named, ahead, tip: desired && { commit, declarations, hasBegun } };
+  return { named, ahead, begunOverride: hasBegun ? commit : undefined };
 }
 
 function overrides(message: string, name: string): boolean {

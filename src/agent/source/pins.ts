@@ -28,6 +28,7 @@ import {
 import type { StackInputs } from "./inputs.ts";
 import { ParentRollbackFollower } from "./parent-rollback.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
+import { ReleasedChildren } from "./released-children.ts";
 import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
@@ -85,6 +86,7 @@ export class Pins {
   readonly comparer: Comparer;
   readonly unchanged: UnchangedCommits;
   readonly upgradeHold: UpgradeHold;
+  readonly releasedChildren: ReleasedChildren;
   readonly parentRollback: ParentRollbackFollower;
   readonly #setup: StackSetup;
   readonly #deps: PinDeps;
@@ -106,6 +108,7 @@ export class Pins {
     this.unchanged = deps.unchanged;
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
     const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
+    this.releasedChildren = new ReleasedChildren(reviewDeps);
     this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, loader: parts.loader });
     this.parentRollback = new ParentRollbackFollower(setup, {
       ...reviewDeps,
@@ -348,9 +351,11 @@ export class Pins {
     }
     const contentDigest = (): string => this.#parts.loader.digestContent(checkout.desired);
     const areAncestorWindowsOverridden = facts.parent?.overrodeWindow === true;
+    const { declarations, message } = checkout;
+    const { comparer, releasedChildren } = this;
     return decideWindow(
-      { commit, inputs, message: checkout.message, areAncestorWindowsOverridden, contentDigest },
-      { ...this.#deps, ...this.#parts, setup: this.#setup, comparer: this.comparer },
+      { commit, inputs, message, declarations, areAncestorWindowsOverridden, contentDigest },
+      { ...this.#deps, ...this.#parts, setup: this.#setup, comparer, releasedChildren },
     );
   }
 

@@ -1,3 +1,4 @@
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
@@ -20,6 +21,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
+import type { ReleasedChildren } from "./released-children.ts";
 import type { UnchangedCommits } from "./unchanged-commits.ts";
 
 interface Deps {
@@ -31,6 +33,7 @@ interface Deps {
   >;
   readonly inputs: Pick<StackInputs, "current" | "readLastApplied" | "idOf">;
   readonly comparer: Comparer;
+  readonly releasedChildren: Pick<ReleasedChildren, "listChangedBy">;
   readonly calendar: WindowCalendar;
   readonly parentPin: () => PinForChildren | undefined;
 }
@@ -38,6 +41,7 @@ interface Deps {
 /** The newest valid revision, which the windows may hold back. */
 interface Candidate extends CommitWithInputs {
   readonly message: string;
+  readonly declarations: Declarations | undefined;
   readonly contentDigest: () => string;
   /** Whether a commit trailer let this commit through an ancestor stack's closed window. */
   readonly areAncestorWindowsOverridden: boolean;
@@ -88,7 +92,15 @@ async function decideClosed(closed: ClosedWindow, deps: Deps): Promise<WindowDec
   const { candidate, isSpent, message, records, verdict, wasSkipped } = closed;
   const { config } = deps.setup;
   const { content } = await deps.state.read();
-  const { begunRollout, difference } = await compareWithBegunRollout(candidate, records[0], deps);
+  const { begunRollout, difference: own } = await compareWithBegunRollout(
+    candidate,
+    records[0],
+    deps,
+  );
+  // A return to the declaration that this stack runs is a change for a child that has left it.
+  const redeclared = await deps.releasedChildren.listChangedBy(candidate.declarations);
+  const isComplete = typeof own === "string" || redeclared.every((name) => own.has(name));
+  const difference = isComplete ? own : new Set([...own, ...redeclared]);
   if (isKnownUnchanged(difference)) return { kind: "unchanged" };
   if (verdict.mayOverride && !isSpent && (await hasEarlierOverride(candidate, deps))) {
     return { kind: "overridden" };

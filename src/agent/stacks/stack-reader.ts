@@ -168,7 +168,7 @@ export class StackReader {
     }
     const stacks = changed.filter((name) => {
       const config = this.configOf(name);
-      return config === undefined || !this.#registry.children.isReleasedFrom(ancestor, config);
+      return config === undefined || !this.#registry.children.followsTipOf(ancestor, config);
     });
     return { checkout, stacks };
   }

@@ -136,6 +136,8 @@ export interface StoredState {
   readonly keptRollbacks?: readonly string[] | undefined;
   /** For a parent, set while its children follow commits that it does not run (`parseChildrenAhead`). */
   readonly childrenAhead?: string | undefined;
+  /** For a parent that a window holds, the children that a trailer has released, as `name=commit`. */
+  readonly releasedChildren?: readonly string[] | undefined;
   /** For a renamed child, the rollback of its former name that it last copied (`markRollback`). */
   readonly copiedRollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
@@ -262,6 +264,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     // The child then answers again, and any text keeps the children at the newest commit.
     answeredRollback: { ...optionalText("answeredRollback"), damage: "tolerated" },
     childrenAhead: { ...optionalText("childrenAhead"), damage: "tolerated" },
+    // A child whose commit cannot be read gets the declaration in the parent's revision.
+    releasedChildren: { ...optionalList("releasedChildren"), damage: "tolerated" },
     // Each child still has its own rollouts.
     childRollouts: { ...optionalText("childRollouts"), damage: "tolerated" },
     hotfixes: {

@@ -11,6 +11,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, setStateText } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { kustomization } from "../../../support/stack/flux-objects.ts";
 
 /** Denies rollouts from 00:17 to 00:22. The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "17 0 * * *", duration: "5m", allowOverride: true };
@@ -131,6 +132,137 @@ test("a trailer releases a change of the child's declaration", async () => {
   expect(agent.values(["mail/a", "shop/db"])).toEqual(["1", "1.0.1"]);
   await agent.openWindow();
   expect(agent.values(["mail/a", "shop/db"])).toEqual(["2", "2.0.0"]);
+});
+
+/** Declares `api` with pruning on or off. */
+function pruning(enabled: boolean, more = {}) {
+  const spec = { source: { path: "api" }, namespace: "shop", prune: { enabled }, ...more };
+  return { "clusters/prod/api.yaml": stackDocument("api", spec) };
+}
+
+/** Releases a fix of `api` that leaves the orphan `old`, because pruning is off. */
+async function runWithReleasedOrphan(prunesBefore = false) {
+  const agent = await runFrozen({
+    ...pruning(prunesBefore),
+    "api/a.yaml": configMapText("a", "1"),
+    "api/old.yaml": configMapText("old", "1"),
+  });
+  const fix = { "api/a.yaml": configMapText("a", "fix"), "api/old.yaml": null };
+  await agent.push({ ...pruning(false), ...fix }, overriding("api"));
+  expect(agent.values(["shop/a", "shop/old"])).toEqual(["fix", "1"]);
+  return agent;
+}
+
+test.each([
+  ["a new declaration", false, {}],
+  ["the earlier declaration", true, {}],
+  [
+    "a full revert",
+    true,
+    {
+      ...app("mail", "1"),
+      "api/a.yaml": configMapText("a", "1"),
+      "api/old.yaml": configMapText("old", "1"),
+    },
+  ],
+])("%s of a released child waits for the window, also after a restart", async (...row) => {
+  const [, prunesBefore, files] = row;
+  const agent = await runWithReleasedOrphan(prunesBefore);
+  function expectHeld(): void {
+    expect(agent.configOf("api")?.prune.isEnabled).toBe(false);
+    expect(agent.values(["shop/a", "shop/old"])).toEqual(["fix", "1"]);
+    expect(agent.statusOf("api")).toMatchObject({
+      inSync: false,
+      window: { inheritedFrom: "prod" },
+    });
+  }
+  await agent.push({ ...pruning(true), ...files });
+  expectHeld();
+  await agent.restart();
+  expectHeld();
+  await agent.openWindow();
+  expect(agent.configOf("api")?.prune.isEnabled).toBe(true);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+  expect(agent.stackOf("prod")?.state.current?.content.releasedChildren).toBeUndefined();
+});
+
+test.each([
+  ["a repeated trailer", true, overriding("api")],
+  ["a revert", false, undefined],
+])("%s ends the hold of a released child's declaration", async (_, prunes, message) => {
+  const agent = await runWithReleasedOrphan();
+  await agent.push(pruning(true));
+  await agent.push(pruning(prunes), message);
+  expect(agent.configOf("api")?.prune.isEnabled).toBe(prunes);
+  expect(agent.statusOf("api")?.window).toBeUndefined();
+});
+
+test("a released declaration that began no rollout outlasts a later one and a restart", async () => {
+  const agent = await runFrozen({ ...pruning(true), "api/a.yaml": configMapText("a", "1") });
+  await agent.push(pruning(false), overriding("api"));
+  await agent.restart(pruning(true, { apply: { force: true } }));
+  expect(agent.configOf("api")?.prune.isEnabled).toBe(false);
+});
+
+function flux(suspend: boolean) {
+  const objects = ["a", "b"].map((name) => JSON.stringify(kustomization(name, { suspend })));
+  return { "clusters/prod/flux.yaml": objects.join("\n---\n") };
+}
+
+test("a suspension in Git waits for the window in a released child, as in any other", async () => {
+  const files = { "a/a.yaml": configMapText("a", "1"), "b/b.yaml": configMapText("b", "1") };
+  const settings = { children: { from: ["flux"] }, windows: [FREEZE] };
+  const agent = await runParent({ ...flux(false), ...files }, settings);
+  await agent.clock.advance(15_000);
+  await agent.push({ "a/a.yaml": configMapText("a", "fix") }, overriding("a"));
+  await agent.push(flux(true));
+  expect(agent.configOf("b")?.parent).not.toHaveProperty("suspendedInGit");
+  expect(agent.configOf("a")?.parent).not.toHaveProperty("suspendedInGit");
+});
+
+test.each([
+  ["a later declaration", pruning(true), "fix"],
+  ["a sibling's change", app("mail", "3"), "next"],
+])("%s decides whether a trailer still counts for a resumed child", async (_, files, expected) => {
+  const agent = await runWithReleasedOrphan();
+  await agent.editState("api", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  await agent.push({ "api/a.yaml": configMapText("a", "next") }, overriding("api"));
+  await agent.push(files);
+  await agent.editState("api", { suspendedSince: "" });
+  expect(agent.values(["shop/a"])).toEqual([expected]);
+});
+
+test("a released child keeps its fix if a force-push removes the trailer's commit", async () => {
+  const agent = await runWithReleasedOrphan();
+  await agent.push(pruning(true));
+  await agent.uninstall();
+  setStateText(agent.cluster, "prod", "releasedChildren", `api=${"f".repeat(40)}`);
+  await agent.restart();
+  expect(agent.values(["shop/a", "shop/old"])).toEqual(["fix", "1"]);
+  expect(agent.configOf("api")?.prune.isEnabled).toBe(false);
+  await agent.push({}, overriding("api"));
+  expect(agent.configOf("api")?.prune.isEnabled).toBe(true);
+});
+
+test("a released child can be suspended while its declaration is held", async () => {
+  const agent = await runWithReleasedOrphan();
+  await agent.push(pruning(true));
+  await agent.editState("api", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  expect(agent.statusOf("api")?.suspended).toBeDefined();
+});
+
+test("a released child does not prune an object that moves to one whose declaration is held", async () => {
+  const moving = configMapText("b", "1").replace("name: b", "name: b, namespace: web");
+  const agent = await runFrozen({
+    ...pruning(true),
+    "api/a.yaml": configMapText("a", "1"),
+    "apps/web/b.yaml": moving,
+  });
+  await agent.push(pruning(false), overriding("api"));
+  const move = { "apps/web/b.yaml": null, "api/b.yaml": moving };
+  await agent.push({ ...pruning(true), ...move }, overriding("web"));
+  await agent.openWindow();
+  expect(agent.deletes()).toEqual([]);
 });
 
 test("a trailer releases a grandchild without its siblings", async () => {
