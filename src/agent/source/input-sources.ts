@@ -6,7 +6,8 @@ import {
 } from "../../core/manifests/inputs/data-objects.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import type { Steps } from "../../core/manifests/yaml/steps.ts";
-import type { ObjectRef } from "../../core/model/object/object-id.ts";
+import { resourceVersionOf } from "../../core/model/object/live-object.ts";
+import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import { namedSelection } from "../runtime/selections.ts";
@@ -44,6 +45,8 @@ interface CachedInputs {
 
 /** Reads a stack's variables and Helm values. Reuses a valid result while watches see no change. */
 export class InputSources {
+  /** The resourceVersion of each readable source as last read, which is empty for an absent one. */
+  readonly versions = new Map<ObjectKey, string>();
   readonly #config: InputSettings;
   readonly #cluster: ClusterPort;
   readonly #onChange: (() => void) | undefined;
@@ -96,6 +99,12 @@ export class InputSources {
     return this.#resolve(helm, trustedConfigMaps);
   }
 
+  /** Makes the next `read` send requests, whatever the watches have seen. */
+  readAgain(): void {
+    this.#cached = undefined;
+    this.#onChange?.();
+  }
+
   close(): void {
     for (const watch of this.#watches ?? []) watch.stop();
   }
@@ -119,6 +128,10 @@ export class InputSources {
 
   async #readSource(id: DataObjectId): Promise<SourceState> {
     const observation = await readOrUnreadable(this.#cluster, refOf(id));
+    const key = objectKey(refOf(id).id);
+    const version = observation.kind === "present" ? resourceVersionOf(observation.object) : "";
+    if (observation.kind === "unreadable") this.versions.delete(key);
+    else this.versions.set(key, version);
     if (observation.kind === "present") {
       const { object } = observation;
       return { state: "present", data: dataOf(object, id.kind), object };

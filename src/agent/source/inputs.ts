@@ -83,6 +83,8 @@ interface Deps {
 /** Tracks what the desired state of a stack depends on besides the commit. Async methods throw `ClusterError`. */
 export class StackInputs {
   readonly revisions: HelmRevisions;
+  /** The `InputSources.versions` that `current` comes from. */
+  sourceVersions: ReadonlyMap<string, string> = new Map();
   readonly #setup: InputsSetup;
   readonly #sources: InputSources;
   readonly #history: InputHistory;
@@ -240,6 +242,7 @@ export class StackInputs {
       await this.#readCapabilities(tip !== this.#lastRefreshedTip);
     }
     this.#lastRefreshedTip = tip;
+    this.sourceVersions = new Map(this.#sources.versions);
     if (
       isSame(resolved.helm, this.#current.helm) &&
       isSame(resolved.secrets, this.#current.secrets) &&
@@ -258,6 +261,11 @@ export class StackInputs {
       variables,
     };
     return true;
+  }
+
+  /** Requests a pass that reads the variables and values from the API server. */
+  readAgain(): void {
+    this.#sources.readAgain();
   }
 
   /** The recent inputs in the history, newest first. */

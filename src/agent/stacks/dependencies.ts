@@ -21,13 +21,15 @@ import type { NewData } from "../children/probable-moves.ts";
 import { readMoveWaits } from "../children/stored-moves.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { InputOptions } from "../source/inputs.ts";
+import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
 import { ClearedCommit } from "./cleared-commit.ts";
 import { type CheckedDependency, FluxOrder } from "./flux-order.ts";
 import type { OtherStacks } from "./other-stacks.ts";
 import type { ProjectHold } from "./project-hold.ts";
 import type { StackRegistry, StackWaits } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
+import { checkSharedInputs, sharesInputs } from "./shared-inputs.ts";
 import { SourceOverrides } from "./source-overrides.ts";
 
 /** How long the result of a dependency check is cached. A held stack checks again at this interval. */
@@ -43,17 +45,18 @@ interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
   readonly projectHold: ProjectHold;
-  readonly source: Pick<SourceTracker, "active" | "target">;
+  readonly source: Pick<SourceTracker, "active" | "inputs" | "target">;
   readonly otherStacks: Pick<
     OtherStacks,
     "readSource" | "readStatus" | "plan" | "findTip" | "progressKey"
   >;
-  readonly registry: Pick<StackRegistry, "children" | "get">;
+  readonly registry: Pick<StackRegistry, "children" | "get" | "waitsOf">;
   readonly currentStatus: () => StackStatus;
 }
 
 interface CheckResult {
   readonly revision: string;
+  readonly inputs: InputOptions;
   readonly stacks: readonly StackConfig[];
   readonly waits: readonly StackWait[];
   readonly untilMs: number;
@@ -72,6 +75,7 @@ export class StackDependencies {
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
+  #passRevision: ActiveRevision | undefined;
   /** When the dependencies were first read for a revision. */
   #firstRead: { readonly desired: DesiredState; readonly atMs: number } | undefined;
   readonly #rollbackOrder: RollbackOrder;
@@ -98,7 +102,8 @@ export class StackDependencies {
       waits === undefined ? [] : [[objectKey(ref.id), waits] as const],
     );
     const stacks = new Set([...findAwaitedStacks(plan, snapshot), ...this.#awaitedStacks]);
-    return { stacks, watched: this.watchedStacks, orphans: new Map(orphans) };
+    const revision = this.#passRevision;
+    return { stacks, watched: this.watchedStacks, orphans: new Map(orphans), revision };
   }
 
   /** Whether the stack is held by something that is expected to end by itself. */
@@ -127,8 +132,13 @@ export class StackDependencies {
    * Starts a pass. Returns the waits if they are known without a request, and `unread` if `read` must be
    * called.
    */
-  beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
+  beginPass(
+    { revision }: DesiredState,
+    isRollback: boolean,
+    active: ActiveRevision,
+  ): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#deps.setup;
+    this.#passRevision = active;
     this.#passAtMs = this.#deps.setup.ports.clock.now();
     const projectWaits = this.#deps.projectHold.beginPass(isRollback);
     // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
@@ -155,6 +165,7 @@ export class StackDependencies {
     const result = this.#result;
     const isResultCurrent =
       result?.revision === revision &&
+      result.inputs === this.#deps.source.inputs.current &&
       haveSameItems(result.stacks, this.#dependencies) &&
       this.#passAtMs < result.untilMs &&
       result.progressKey === this.#deps.otherStacks.progressKey(this.#dependencies);
@@ -212,6 +223,7 @@ export class StackDependencies {
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
     const stacks = this.#dependencies;
+    const inputs = this.#deps.source.inputs.current;
     const progressKey = this.#deps.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
@@ -223,7 +235,7 @@ export class StackDependencies {
     const atMs = this.#deps.setup.ports.clock.now();
     if (waits.length > 0) this.#lastUnblocked = undefined;
     else if (this.#lastUnblocked?.revision !== revision) this.#lastUnblocked = { revision, atMs };
-    this.#result = { revision, stacks, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
+    this.#result = { revision, inputs, stacks, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
     return waits;
   }
 
@@ -272,18 +284,29 @@ export class StackDependencies {
     await chart?.checkSince(this.#firstRead.atMs);
     // The stack that checks a ResourceSet's `dependsOn` has no content, and would pass only once.
     const onlyChecks = stack.resourceSet !== undefined && stack.gates.healthChecks !== undefined;
-    const { status, hasAgent } =
-      isSinglePass || onlyChecks
-        ? { status: await otherStacks.plan(stack), hasAgent: true }
-        : await otherStacks.readStatus(stack);
+    const isPlanned = isSinglePass || onlyChecks;
+    const sharedInputs = isPlanned ? undefined : checkSharedInputs(setup, registry, stack);
+    const { status, hasAgent } = isPlanned
+      ? { status: await otherStacks.plan(stack), hasAgent: true }
+      : await this.#readStatus(stack);
     const key = `${desired.revision} ${status.tip}`;
     const tip = onlyChecks ? status.tip : await otherStacks.findTip(stack, key);
     return {
       ...this.#ignoreChangeHeldByWindow(status, tip),
       hasAgent,
+      sharedInputs,
       hasNewVersion: chart?.hasNewerThan(status) === true,
       isVisible: mayReadStack(setup.config, stack),
     };
+  }
+
+  /** A status from another process does not show which variables it is of, so a plan confirms it. */
+  async #readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
+    const { otherStacks, setup } = this.#deps;
+    const { status, hasAgent } = await otherStacks.readStatus(stack);
+    const mayBeOld =
+      status.watch?.state === "watched" && status.inSync && sharesInputs(setup, [stack]);
+    return { status: mayBeOld ? await otherStacks.plan(stack) : status, hasAgent };
   }
 
   /**

@@ -11,6 +11,7 @@ import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts
 import type { StackSetup } from "../runtime/setup.ts";
 import type { ClearedCommit } from "./cleared-commit.ts";
 import type { StackRegistry } from "./registry.ts";
+import { listLine, sharesInputs } from "./shared-inputs.ts";
 
 interface Deps {
   readonly setup: StackSetup;
@@ -109,6 +110,13 @@ export class FluxOrder {
     const { cleared, setup } = this.#deps;
     const { config, status, tip } = stack;
     if (status.tip !== tip) return false;
+    // Commits cannot tell when a variable arrived.
+    const { trigger, commit: changedAt = "" } = stack.newestRollout ?? {};
+    const isVariableUnfinished =
+      trigger === "inputs" &&
+      listUnfinishedCommits(stack, changedAt).includes(changedAt) &&
+      sharesInputs(setup, listLine(setup, config));
+    if (isVariableUnfinished) return false;
     if (!followSameRef(config, setup.config)) return this.#isDeclaredEarlier(config);
     const lastChange = config.parent?.sharesCommit ? this.#lastChangeOf(config, status) : tip;
     if (await cleared.predates(lastChange)) return true;

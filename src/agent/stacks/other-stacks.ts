@@ -43,6 +43,7 @@ import { findLoadFailure } from "./load-failures.ts";
 import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
 import { ReturnOrder } from "./return-order.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
+import { TargetStacks } from "./target-stacks.ts";
 import { findRemovedLater } from "./untouched-stack.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
@@ -73,6 +74,7 @@ type PlanReadOnly = (setup: StackSetup) => Promise<StackStatus>;
  * other from Git and its state ConfigMap.
  */
 export class OtherStacks {
+  readonly targets: TargetStacks;
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
@@ -94,6 +96,7 @@ export class OtherStacks {
     this.#reader = new StackReader(setup, registry);
     this.#instability = new ForeignInstability(setup, registry);
     this.#returnOrder = new ReturnOrder(setup, registry, this.#reader);
+    this.targets = new TargetStacks({ setup, registry, reader: this.#reader, otherStacks: this });
     this.#isPreview = setup.isUnmerged === true;
   }
 
@@ -106,18 +109,22 @@ export class OtherStacks {
   describeForPlan(
     orphans: ReadonlySet<ObjectKey>,
   ): Pick<Snapshot, "otherStacks" | "foreign" | "leavingAccounts"> {
-    const { config, stacks } = this.#setup;
+    const { config, isUnmerged, stacks, term } = this.#setup;
     this.#registry.objects.forgetLookups(config.name);
     const described = {
       otherStacks: this.describe(orphans),
       leavingAccounts: orphans.size === 0 ? undefined : listLeavingAccounts(config, stacks.current),
     };
     if (!this.#isPreview && stacks.current.all.length === 1) return described;
+    // A plan that another stack has asked for plans no further stack, because two may have gates to each other.
+    const asksTargets = term !== undefined || (this.#isPreview && isUnmerged !== true);
     return {
       ...described,
       foreign: {
         find: (key) => this.#findObject(key),
         findInstability: (key, owner) => this.#instability.find(key, owner),
+        findPendingChange: (...request) =>
+          asksTargets ? this.targets.find(...request) : undefined,
         findReturnWaits: (keys) =>
           this.#isPreview ? undefined : this.#returnOrder.findWaits(keys),
         needsCheck: this.#isPreview,

@@ -84,6 +84,8 @@ export interface StackWaits {
   readonly orphans: OtherStack["pruneBlockersByOrphan"];
   /** Stacks whose progress calls for another pass, but that are not waited for. */
   readonly watched?: readonly string[];
+  /** The revision that the pass compared all objects with. */
+  readonly revision?: SourceTracker["active"];
 }
 
 /** How long to wait for another stack to start or stop, or for its first observation. */

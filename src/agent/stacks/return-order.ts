@@ -1,11 +1,13 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { Blocker } from "../../core/rollout/verdict.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { RegisteredStack, StackRegistry } from "./registry.ts";
+import type { StackRegistry } from "./registry.ts";
 import { listDependentStacks, REPORT_WAIT_MS } from "./rollback-order.ts";
+import { catchUp } from "./shared-inputs.ts";
 import type { StackReader } from "./stack-reader.ts";
 
 /** When a commit returns several stacks to earlier images, makes each wait for its dependents. */
@@ -13,7 +15,7 @@ export class ReturnOrder {
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
   readonly #reader: StackReader;
-  #wait: { readonly revision: string | undefined; readonly startMs: number } | undefined;
+  #wait: { readonly change: readonly unknown[]; readonly startMs: number } | undefined;
 
   constructor(setup: StackSetup, registry: StackRegistry, reader: StackReader) {
     this.#setup = setup;
@@ -34,10 +36,14 @@ export class ReturnOrder {
     ];
     if (candidates.length === 0) return undefined;
     const own = this.#registry.get(config.name);
-    const revision = own?.source.desired?.revision;
+    const change = [own?.source.desired?.revision, own?.source.inputs.current];
     // The limits do not run while the stack is suspended or waits for approval.
-    if (!this.#wait || this.#wait.revision !== revision || own?.state.allowsWrites === false) {
-      this.#wait = { revision, startMs: ports.clock.now() };
+    if (
+      !this.#wait ||
+      !haveSameItems(this.#wait.change, change) ||
+      own?.state.allowsWrites === false
+    ) {
+      this.#wait = { change, startMs: ports.clock.now() };
     }
     const waitedMs = ports.clock.now() - this.#wait.startMs;
     const waits = candidates.flatMap(
@@ -62,14 +68,10 @@ export class ReturnOrder {
         (phase === "ApplyingChanges" || waitedMs < this.#setup.rules.progressDeadlineMs),
     );
     if (isGoingBack) return createStackWait(name, "DependentFirst", "it is not back yet").blocker;
-    if ((isAtTip && hasReported(local)) || waitedMs >= REPORT_WAIT_MS) return undefined;
+    const hasReported =
+      local?.status.rollout !== undefined && catchUp(this.#setup, this.#registry, local);
+    if ((isAtTip && hasReported) || waitedMs >= REPORT_WAIT_MS) return undefined;
     return createStackWait(name, "NotObserved", "it has not shown whether it goes back too")
       .blocker;
   }
-}
-
-function hasReported(stack: RegisteredStack | undefined): boolean {
-  return (
-    stack?.status.rollout !== undefined && stack.status.revision === stack.source.desired?.revision
-  );
 }

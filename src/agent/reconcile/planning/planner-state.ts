@@ -76,15 +76,7 @@ const NO_CONTENT = {};
 interface Deps extends QueryDeps {
   readonly source: SourceTracker;
   readonly state: InheritingStateStore;
-  readonly otherStacks: Pick<
-    OtherStacks,
-    | "closeOutdated"
-    | "describe"
-    | "invalidate"
-    | "describeForPlan"
-    | "readAncestorNamespaces"
-    | "refresh"
-  >;
+  readonly otherStacks: OtherStacks;
   readonly dependencies: StackDependencies;
   readonly family: FamilyMember;
   readonly otherAgent: OtherAgent;
@@ -217,7 +209,8 @@ export class PlannerState {
    * @throws {ClusterError}
    */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
-    const { cache, otherStacks } = this.#deps;
+    const { cache, otherStacks, requests } = this.#deps;
+    otherStacks.targets.beginPass(active, options.isSinglePass);
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     this.#deps.announcer.beginPass();
     const first = { ...initialSnapshot, announcements: undefined };
@@ -246,7 +239,9 @@ export class PlannerState {
         if (external.size > 0) {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
         }
-        if (queryResults.some(({ type }) => type === "other-stacks")) {
+        const targets = ofType(plan.queries, "target-stack");
+        await Promise.all(targets.map(async ({ key }) => otherStacks.targets.read(key, requests)));
+        if (targets.length > 0 || queryResults.some(({ type }) => type === "other-stacks")) {
           snapshot = { ...snapshot, ...otherStacks.describeForPlan(cache.orphans) };
         }
         ({ plan, snapshot } = await this.#planAndAnnounce(snapshot, options));
@@ -416,7 +411,7 @@ export class PlannerState {
       earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
       ...otherStacks.describeForPlan(cache.orphans),
-      stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
+      stackWaits: this.#deps.dependencies.beginPass(desired, isRollback, active),
       keptSecrets: content.keptSecrets,
       waitsUntilSecretsStored: !isPreview(options),
       deleteHooks,

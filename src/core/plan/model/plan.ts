@@ -42,6 +42,8 @@ export type Query =
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Whether the stacks of `dependsOn` have rolled out. */
   | { readonly type: "stacks"; readonly ref: ObjectRef }
+  /** What the stack `key`, which has a target of the object, still has to roll out. */
+  | { readonly type: "target-stack"; readonly ref: ObjectRef; readonly key: string }
   /** Fresh cluster-wide LISTs of the objects that may depend on `ref` through a `lockstep` gate. */
   | { readonly type: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET of the object, and a fresh LIST of its pods. */

@@ -141,6 +141,12 @@ export interface ForeignObjects {
   readonly find: (key: ObjectKey) => ForeignObject | undefined;
   /** Why the stack `owner` does not count its object as rolled out, even while it looks ready. */
   readonly findInstability?: (key: ObjectKey, owner: string) => Verdict | undefined;
+  /** Why `dependent` must wait for what the stack `owner` has in Git for its object. `unread` needs a `target-stack` query. */
+  readonly findPendingChange?: (
+    key: ObjectKey,
+    owner: string,
+    dependent: ObjectKey,
+  ) => Verdict | "unread" | undefined;
   /**
    * The wait for a stack that goes back before this one: one with it in `dependsOn`, or the owner of
    * one of these dependents. Empty if there is no wait, and `undefined` if there is no such stack.

@@ -26,6 +26,11 @@ export interface Dependency {
   readonly tip: string;
   /** Whether a floating chart or unpinned input has moved since `status`. */
   readonly hasNewVersion?: boolean;
+  /**
+   * For the ConfigMaps and Secrets that both stacks take variables from. `unread`: `status` is not of the values
+   * that the dependent stack has. `invalid`: the dependency cannot be rendered with them.
+   */
+  readonly sharedInputs?: "unread" | "invalid" | undefined;
   /** False if no agent is running that would apply the dependency's pending changes. */
   readonly hasAgent: boolean;
   /** Whether the dependent stack may see the names of the dependency's objects. */
@@ -52,11 +57,12 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   if (status.window !== undefined) return wait(...WINDOW_EXPLANATION);
   const assessedCommit = status.heldAfterUpgrade === true ? status.tip : status.revision;
   const rollout = assessedCommit === tip ? rolloutOf(status) : undefined;
+  if (rollout === undefined) return wait(...explainNotStarted(dependency));
+  if (dependency.sharedInputs !== undefined) return wait(...explainSharedInputs(dependency));
   if (rollout === "complete" || rollout === "pruning") {
     if (dependency.hasNewVersion !== true) return undefined;
     return wait("NotObserved", "it has not reported on a new version yet");
   }
-  if (rollout === undefined) return wait(...explainNotStarted(dependency));
   if (letsDependentsGoFirst(status)) return undefined;
   if (status.manualRepairs) return wait("Stalled", "it was changed by hand during its rollout");
 
@@ -109,6 +115,11 @@ function explainNotStarted({ status, tip, hasAgent }: Dependency): Explanation {
   }
   if (!hasAgent) return ["Stalled", `it is not at ${commit}, and no agent is syncing it`];
   return ["NotObserved", `it has not reported on ${commit} yet`];
+}
+
+function explainSharedInputs({ sharedInputs, hasAgent }: Dependency): Explanation {
+  if (sharedInputs === "invalid") return ["Refused", "it is invalid with its variables"];
+  return [hasAgent ? "NotObserved" : "Stalled", "it has not reported on the changed variables yet"];
 }
 
 function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {

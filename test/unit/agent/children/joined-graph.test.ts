@@ -63,7 +63,7 @@ test("an upgrade of both children is never called unsatisfiable", async () => {
     for (const { reason } of agent.blockersOf("api") ?? []) reasons.add(reason);
   };
   await agent.wait(8_000);
-  expect([...reasons]).toEqual(["VersionBehind"]);
+  expect([...reasons].filter((each) => each !== "RollingOut")).toEqual(["VersionBehind"]);
   expect(agent.tagOf("api/api")).toBe("2.0.0");
 });
 

@@ -33,6 +33,7 @@ import type {
   RecreateSubject,
   WriteSubject,
 } from "./subject.ts";
+import { checkTargetStacks } from "./target-stacks.ts";
 import { checkTerminating } from "./terminating.ts";
 import { checkUnknownDependents } from "./unknown-dependents.ts";
 import { checkUnreadableConfigSources } from "./unreadable-sources.ts";
@@ -107,6 +108,7 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
 export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
   rules: [
+    checkTargetStacks,
     checkAnnouncedWrites,
     checkFreshReads,
     recheckDependentsRolledBack,

@@ -1,0 +1,49 @@
+import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
+import { labelOf } from "../../../model/object/live-object.ts";
+import { objectKey } from "../../../model/object/object-id.ts";
+import { mayLowerMaxVersion } from "../../../rollout/gates/dependent-skew.ts";
+import { gateOfVerdict } from "../../../rollout/gates/result.ts";
+import { isReversible } from "../../../rollout/graph/model/edge.ts";
+import { reasonInfo } from "../../../rollout/reasons.ts";
+import { isReturning } from "../../images/change.ts";
+import { needs, PASS } from "../rule.ts";
+import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
+
+/** How often the target's stack is asked again. Not every end of the wait is an event. */
+const POLL_MS = 2_000;
+
+/**
+ * Holds a change while another stack has yet to roll out a target whose old state opens the gate. A
+ * dependent that goes back waits only for what is under way, because the target may be waiting for it.
+ */
+export function checkTargetStacks(subject: GateSubject): ApplyCheck {
+  const { item, write, edges, context } = subject;
+  const { snapshot, states } = context;
+  const isFromGit = write.kind === "change" && !isRestartOnlyWrite(subject);
+  if (!isFromGit || snapshot.isRollback === true) return PASS;
+  const answers = edges.targets.flatMap((target) => {
+    const { edge, endpoint } = target;
+    const key = objectKey(edge.target);
+    const isOrdered = !edge.informational && isReversible(edge);
+    if (!isOrdered || states.has(key) || endpoint.rollout === undefined) return [];
+    const isDowngrade =
+      edge.gate.kind === "lockstep" &&
+      mayLowerMaxVersion({ self: edges.self, ...write }, snapshot.rules.versionPaths);
+    const owner =
+      snapshot.foreign?.find(key)?.stack ?? labelOf(endpoint.rollout.object, CONTROL_KEYS.stack);
+    if (isDowngrade || owner === undefined) return [];
+    return { target, owner, answer: snapshot.foreign?.findPendingChange?.(key, owner, item.key) };
+  });
+  const unread = answers.filter(({ answer }) => answer === "unread");
+  if (unread.length > 0) {
+    return needs(unread.map(({ owner }) => ({ type: "target-stack", ref: item.ref, key: owner })));
+  }
+  const blockers = answers
+    .flatMap(({ target, answer }) =>
+      typeof answer === "object" ? gateOfVerdict(target, answer, "rolled out").blockers : [],
+    )
+    .filter(
+      ({ reason }) => reasonInfo(reason).endsBy === "progress" || !isReturning(item, snapshot),
+    );
+  return blockWith(blockers, snapshot.nowMs + POLL_MS);
+}
