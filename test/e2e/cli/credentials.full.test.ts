@@ -45,8 +45,11 @@ describeReal("credentials in the output of commands", () => {
     }
     await run("sync");
     await runKubectl(["-n", namespace, "set", "env", "deploy/blog", `DB_PASSWORD=${password}`]);
-    const patch = JSON.stringify({ data: { motd: "new", pasted: decrypted } });
-    await runKubectl(["-n", namespace, "patch", "configmap/notes", "-p", patch]);
+    // An edit is adopted whole or not at all, so each value has its own manager.
+    for (const [key, value] of Object.entries({ motd: "new", pasted: decrypted })) {
+      const patch = ["-p", JSON.stringify({ data: { [key]: value } }), `--field-manager=${key}`];
+      await runKubectl(["-n", namespace, "patch", "configmap/notes", ...patch]);
+    }
 
     await run("plan");
     await run("drift", "--output", "json");

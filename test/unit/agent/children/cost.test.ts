@@ -151,6 +151,11 @@ test("new children share the reads of their inputs Secrets, and none uses one th
   const agent = await runParent({});
   const metadata = { name: "lockstep-app29-inputs", namespace: "agents" };
   agent.cluster.put({ apiVersion: "v1", kind: "Secret", metadata });
+  // Only reads that have to queue are shared, so a read must take time.
+  agent.cluster.onRequest = async (line) => {
+    if (!line.startsWith("read Secret")) return;
+    await new Promise<void>((resolve) => void agent.clock.after(10, resolve));
+  };
   const readMany = vi.spyOn(agent.cluster, "readMany");
   await agent.push(appFilesWithValue("1"));
   const sharedNames = readMany.mock.calls.flatMap(([refs]) => refs.map(({ id }) => id.name));
