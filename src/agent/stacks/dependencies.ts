@@ -291,10 +291,12 @@ export class StackDependencies {
       : await this.#readStatus(stack);
     const key = `${desired.revision} ${status.tip}`;
     const tip = onlyChecks ? status.tip : await otherStacks.findTip(stack, key);
+    const [newest] = registry.get(stack.name)?.rollouts.records ?? [];
     return {
       ...this.#ignoreChangeHeldByWindow(status, tip),
       hasAgent,
       sharedInputs,
+      hasChangedInputs: newest?.trigger === "inputs" && newest.commit === tip,
       hasNewVersion: chart?.hasNewerThan(status) === true,
       isVisible: mayReadStack(setup.config, stack),
     };

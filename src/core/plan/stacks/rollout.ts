@@ -31,6 +31,8 @@ export interface Dependency {
    * that the dependent stack has. `invalid`: the dependency cannot be rendered with them.
    */
   readonly sharedInputs?: "unread" | "invalid" | undefined;
+  /** Whether its newest rollout is of changed inputs, so that the commit alone does not name it. */
+  readonly hasChangedInputs?: boolean;
   /** False if no agent is running that would apply the dependency's pending changes. */
   readonly hasAgent: boolean;
   /** Whether the dependent stack may see the names of the dependency's objects. */
@@ -122,8 +124,9 @@ function explainSharedInputs({ sharedInputs, hasAgent }: Dependency): Explanatio
   return [hasAgent ? "NotObserved" : "Stalled", "it has not reported on the changed variables yet"];
 }
 
-function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Explanation {
-  const commit = nameChange(status, tip);
+function explainUnfinished(dependency: Dependency): Explanation {
+  const { status, hasAgent, isVisible } = dependency;
+  const commit = nameRollout(dependency);
   if (status.suspended !== undefined) {
     const state = status.suspended.manual === true ? "waits for approval" : "is suspended";
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
@@ -147,6 +150,10 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   }
   const reason = unsettledObjects.some(isRecovering) ? "Recovering" : "RollingOut";
   return [reason, `it has not rolled out ${commit} yet${detail}`];
+}
+
+function nameRollout({ status, tip, hasChangedInputs }: Dependency): string {
+  return nameChange(status, tip) + (hasChangedInputs === true ? " with its changed inputs" : "");
 }
 
 function pointAtCause(status: StackStatus, object: ObjectStatus | undefined): string {

@@ -73,6 +73,15 @@ describe.each<[string, Record<string, string>]>([
   });
 });
 
+test("the wait says that the dependency rolls out changed inputs, and not only its commit", async () => {
+  const agent = await runWith(SIBLINGS);
+  agent.cluster.put(variables({ DB: B, API: B }));
+  await agent.clock.advance(5_000);
+  expect(agent.statusOf("api")?.objects[0]?.blockers).toMatchObject([
+    { have: expect.stringContaining("with its changed inputs yet") },
+  ]);
+});
+
 test("the revert of a variable reaches the dependent first", async () => {
   const agent = await runWith(SIBLINGS);
   agent.cluster.put(variables({ DB: B, API: B }));
