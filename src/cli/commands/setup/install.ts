@@ -23,6 +23,7 @@ import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { withStacksByRef } from "./commits.ts";
 import { resolveOptions } from "./installed-choices.ts";
+import { findMissingNamespaces } from "./missing-namespaces.ts";
 import { clusterWideRoles, deriveRoles } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";
 
@@ -67,8 +68,9 @@ export async function printInstall(
     ingress,
     userPolicy,
   };
-  const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
-  commandContext.stdout(render(command, installation, missingNamespaces));
+  const missing = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
+  if (!missing.ok) return showValidationErrors(command, missing.problems, commandContext);
+  commandContext.stdout(render(command, installation, missing.value));
   const { context } = await inspector.findServerAndContext();
   const notes = [
     ...(context === undefined
@@ -85,7 +87,7 @@ export async function printInstall(
         ]),
     ...roles.value.notes,
     ...(command.format === "helm-values"
-      ? missingNamespaces.map(
+      ? missing.value.map(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),
@@ -98,24 +100,6 @@ export async function printInstall(
     ),
   );
   return EXIT_CODES.success;
-}
-
-/**
- * The namespaces that the cluster lacks. Only those are printed, because applying a bare Namespace over
- * an existing one could remove its labels.
- */
-async function findMissingNamespaces(
-  names: readonly string[],
-  cluster: ClusterPort,
-): Promise<readonly string[]> {
-  const missing: string[] = [];
-  for (const name of names) {
-    const ref = { apiVersion: "v1", id: { group: "", kind: "Namespace", namespace: "", name } };
-    // A namespace that cannot be read may exist.
-    const observed = await readOrElse(cluster, ref, { denied: () => undefined });
-    if (observed?.kind === "absent") missing.push(name);
-  }
-  return missing;
 }
 
 function render(

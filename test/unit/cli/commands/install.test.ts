@@ -154,6 +154,23 @@ test.each([
   },
 );
 
+test.each([
+  { situation: "left its volume", claimRef: { namespace: "shop", uid: "1" }, code: 2 },
+  { situation: "only has a volume reserved", claimRef: { namespace: "shop" }, code: 0 },
+  { situation: "had no volume", claimRef: { namespace: "other", uid: "1" }, code: 0 },
+])("install exits with $code if a missing namespace $situation", async ({ claimRef, code }) => {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const metadata = { name: "disk" };
+  fake.cluster.put({ apiVersion: "v1", kind: "PersistentVolume", metadata, spec: { claimRef } });
+  const result = await runFakeCommand(fake, "install");
+  expect(result.code).toBe(code);
+  expect(result.stdout.includes("kind: Namespace\nmetadata:\n  name: shop")).toBe(code === 0);
+  expect(/Namespace\/shop.*PersistentVolume disk/.test(result.stderr)).toBe(code === 2);
+  fake.cluster.put({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop" } });
+  expect((await runFakeCommand(fake, "install")).code).toBe(0);
+});
+
 test("--record-users fails on a cluster without MutatingAdmissionPolicy", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
