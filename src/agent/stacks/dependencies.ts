@@ -291,15 +291,19 @@ export class StackDependencies {
       : await this.#readStatus(stack);
     const key = `${desired.revision} ${status.tip}`;
     const tip = onlyChecks ? status.tip : await otherStacks.findTip(stack, key);
-    const [newest] = registry.get(stack.name)?.rollouts.records ?? [];
     return {
       ...this.#ignoreChangeHeldByWindow(status, tip),
       hasAgent,
       sharedInputs,
-      hasChangedInputs: newest?.trigger === "inputs" && newest.commit === tip,
+      hasChangedInputs: this.#hasChangedInputs(stack, tip),
       hasNewVersion: chart?.hasNewerThan(status) === true,
       isVisible: mayReadStack(setup.config, stack),
     };
+  }
+
+  #hasChangedInputs({ name }: StackConfig, tip: string): boolean {
+    const newest = this.#deps.registry.get(name)?.rollouts.records[0];
+    return newest?.trigger === "inputs" && newest.commit === tip;
   }
 
   /** A status from another process does not show which variables it is of, so a plan confirms it. */
