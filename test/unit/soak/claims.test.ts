@@ -111,8 +111,9 @@ test("a claim for an earlier commit is false once a change should have been fetc
   expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "a"), 31)).toBe("");
   expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "b"), 31)).not.toBe("");
   expect(await judge(synced().commit(10, [BLUE, DB, MIGRATE]), 99)).toBe("");
-  // `false` makes the parent's files invalid, so the commit is never applied.
-  expect(await judge(synced().commit(10, [RED], false), 99)).toBe("");
+  // `false` makes the parent's files invalid, which keeps only a removal from its children.
+  expect(await judge(synced().commit(10, [RED], false), 99)).toBe("shop: has a newer commit");
+  expect(await judge(synced().commit(10, undefined, false), 99)).toBe("");
 });
 
 test.each([

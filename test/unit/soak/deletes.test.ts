@@ -35,7 +35,8 @@ test("an object may be deleted only after a valid commit has removed it", () => 
   expect(judge(installed().commit(5, []).delete(4, SETTINGS))).toEqual(IN_GIT);
   expect(judge(installed().commit(5, "invalid").delete(6, SETTINGS))).toEqual(IN_GIT);
   // `false` makes the files of the parent stack invalid.
-  expect(judge(installed().commit(5, [], false).delete(6, SETTINGS))).toEqual(IN_GIT);
+  expect(judge(installed().commit(5, [], false).delete(6, SETTINGS))).toEqual([]);
+  expect(judge(installed().commit(5, undefined, false).delete(6, SETTINGS))).toEqual(IN_GIT);
 });
 
 test("a commit that restores an object protects it once the agent has applied that commit", () => {

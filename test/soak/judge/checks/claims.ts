@@ -121,8 +121,8 @@ class ClaimJudge {
     const namespace = repository.namespaceByStack.get(stack) ?? "";
     const content = commit.children.get(namespace);
     if (content === undefined) return gitDifference("is not declared");
-    const isCurrent = tips.some(
-      (tip) => !tip.isValid || isDeepStrictEqual(tip.children.get(namespace), content),
+    const isCurrent = tips.some(({ children, isValid }) =>
+      children.has(namespace) ? isDeepStrictEqual(children.get(namespace), content) : !isValid,
     );
     return isCurrent
       ? this.#compare({ namespace, stack }, commit, span)

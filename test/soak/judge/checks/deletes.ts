@@ -13,6 +13,7 @@ import {
   targetOf,
 } from "../evidence/objects.ts";
 import type { Commit } from "../evidence/repository.ts";
+import { followsCommit } from "../evidence/repository.ts";
 import { type Verdict, violationBy } from "../verdict.ts";
 
 /** Matches the keys of the kinds that are protected from pruning by default. */
@@ -67,9 +68,9 @@ function findObjection(evidence: Evidence, write: Write): string | undefined {
   if (user !== undefined) return `while ${keyOf(user)} uses it`;
   if (object !== undefined && isHook(object)) return undefined;
   if (![...repository.namespaceByStack.values()].includes(namespace)) return "outside every stack";
-  const isOrphan = findPossibleCommits(evidence, namespace, write).some(({ children, isValid }) => {
-    const content = children.get(namespace);
-    return isValid && content !== "invalid" && content?.has(key) !== true;
+  const isOrphan = findPossibleCommits(evidence, namespace, write).some((commit) => {
+    const content = commit.children.get(namespace);
+    return followsCommit(commit, namespace) && !(content instanceof Map && content.has(key));
   });
   return isOrphan ? undefined : "although it is in Git";
 }

@@ -3,7 +3,7 @@ import type { Write } from "../evidence/audit.ts";
 import { type Change, exists } from "../evidence/cluster.ts";
 import type { Evidence } from "../evidence/evidence.ts";
 import { hasCondition, isHook, REVISION_ANNOTATION } from "../evidence/objects.ts";
-import type { Commit, Repository } from "../evidence/repository.ts";
+import { type Commit, followsCommit, type Repository } from "../evidence/repository.ts";
 import { type Verdict, violationBy } from "../verdict.ts";
 
 /** One Job of a hook. */
@@ -70,7 +70,7 @@ function findObjection(
   }
   const isTriggered = commits
     .slice(previousCommit.index + 1, commit.index + 1)
-    .filter(({ isValid, children }) => isValid && children.get(write.namespace) !== "invalid")
+    .filter((each) => followsCommit(each, write.namespace))
     .some((each) => !isDeepStrictEqual(triggersIn(each), triggersIn(previousCommit)));
   if (isTriggered) return undefined;
   const [shortId, previousShortId] = [commit, previousCommit].map(({ id }) => id.slice(0, 7));

@@ -11,9 +11,7 @@ export interface Commit {
   /** The earliest and the latest time at which it reached the branch. */
   readonly pushStartMs: number;
   readonly pushEndMs: number;
-  /**
-   * False if the parent's own files are invalid. The children then stay at their previous commit.
-   */
+  /** False if the parent's own files are invalid. */
   readonly isValid: boolean;
   /** The names of the declared children. */
   readonly stacks: ReadonlySet<string>;
@@ -27,6 +25,11 @@ export interface Repository {
   readonly commitById: ReadonlyMap<string, Commit>;
   /** The namespace for every name that a child ever had. */
   readonly namespaceByStack: ReadonlyMap<string, string>;
+}
+
+/** A child follows a commit at which its own files are valid. Only its removal needs a valid parent. */
+export function followsCommit({ children, isValid }: Commit, namespace: string): boolean {
+  return children.has(namespace) ? children.get(namespace) !== "invalid" : isValid;
 }
 
 const OUTPUT_BYTES_MAX = 1 << 28;
