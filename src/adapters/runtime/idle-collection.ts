@@ -4,8 +4,11 @@ import { acceptsV8Flags } from "./v8-flags.ts";
 
 const MIB = 2 ** 20;
 const CHECK_MS = 5_000;
-/** The process is quiet if its event loop has worked for less than this since the last check. */
-const QUIET_WORK_MS_MAX = 100;
+/**
+ * The process is quiet if its event loop has worked for less than this since the last check. It leaves room for
+ * polls of Git, scrapes and open pages, which never end.
+ */
+const QUIET_WORK_MS_MAX = 500;
 /** Less growth is not worth a collection. */
 const GROWTH_BYTES_MIN = 8 * MIB;
 /** A burst is over after this time, and what it has cached has expired. */

@@ -38,6 +38,13 @@ describe("IdleCollection", () => {
     expect(collections).toEqual(["25 s: garbage", "45 s: garbage and code"]);
   });
 
+  it("collects beside the steady work of polls and scrapes", () => {
+    const { run, collections } = openHeap();
+    run(10, { workMs: 2_000, garbageMiB: 20 });
+    run(10, { workMs: 250, garbageMiB: 0 });
+    expect(collections).toEqual(["15 s: garbage"]);
+  });
+
   it("keeps the code while bursts follow each other", () => {
     const { run, collections } = openHeap();
     for (let burst = 0; burst < 3; burst += 1) {
