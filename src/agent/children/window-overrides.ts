@@ -1,4 +1,8 @@
-import type { Declaration } from "../../core/config/children/declarations.ts";
+import {
+  type Declaration,
+  findChild,
+  haveSameSettings,
+} from "../../core/config/children/declarations.ts";
 import { sharesCommitOf } from "../../core/config/children/record.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
@@ -6,7 +10,7 @@ import { textAt } from "../../core/model/object/json.ts";
 import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { Checkout } from "../source/checkout.ts";
-import { type ChildRelease, findChild, haveSameSettings } from "../source/released-children.ts";
+import type { ChildRelease } from "../source/released-children.ts";
 import type { Family } from "./affected-children.ts";
 import type { WindowOverrides } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";

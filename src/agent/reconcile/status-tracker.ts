@@ -1,4 +1,5 @@
 import { warnAboutChecks } from "../../core/config/analysis.ts";
+import { findChild } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { describeDeclined } from "../../core/drift/proposals/outcomes.ts";
@@ -171,7 +172,7 @@ export class StatusTracker {
     const { commonMetadata, name, parent } = this.#deps.setup.config;
     if (parent === undefined) return limitLabels(commonMetadata?.labels ?? {});
     const { declarations } = this.#children.feedOf(parent.name).record;
-    const declaration = declarations?.children.find((each) => each.name === name);
+    const declaration = findChild(declarations, name);
     if (declaration === undefined) return limitLabels(this.#storedLabels ?? {});
     // Unlike a Stack document, an object of Flux or Argo CD may have secrets in its settings.
     if (declaration.object !== undefined) return limitLabels(declaration.labels ?? {});

@@ -2,7 +2,8 @@ import { dequal } from "dequal";
 import {
   type Declaration,
   type Declarations,
-  settingsOf,
+  findChild,
+  haveSameSettings,
 } from "../../core/config/children/declarations.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Comparer } from "./comparer.ts";
@@ -69,12 +70,4 @@ export class ReleasedChildren {
       declaration && !haveSameSettings(declaration, findChild(declarations, name)) ? [name] : [],
     );
   }
-}
-
-export function findChild(all: Declarations | undefined, name: string): Declaration | undefined {
-  return all?.children.find((each) => each.name === name);
-}
-
-export function haveSameSettings(a: Declaration, b: Declaration | undefined): boolean {
-  return dequal(settingsOf(a), settingsOf(b));
 }

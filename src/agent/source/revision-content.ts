@@ -3,7 +3,7 @@ import type { ToolObject } from "../../core/compat/tool.ts";
 import {
   type Declaration,
   type Declarations,
-  settingsOf,
+  haveSameSettings,
 } from "../../core/config/children/declarations.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
@@ -74,7 +74,7 @@ export function haveSameObjects(a: Checkout, b: Checkout): boolean {
 export function findChildrenWithChangedDeclaration(a: Checkout, b: Checkout): readonly string[] {
   const [before, after] = [declarationsByName(a), declarationsByName(b)];
   return [...new Set([...before.keys(), ...after.keys()])].filter(
-    (name) => !dequal(settingsOf(before.get(name)), settingsOf(after.get(name))),
+    (name) => !haveSameSettings(before.get(name), after.get(name)),
   );
 }
 

@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { ToolObject } from "../../compat/tool.ts";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { DataObject } from "../../manifests/inputs/data-objects.ts";
@@ -195,4 +196,12 @@ export function pathsInDeclaration(declaration: Declaration | undefined): readon
 
 export function settingsOf(declaration: Declaration | undefined): unknown {
   return declaration?.object?.body ?? declaration?.spec;
+}
+
+export function findChild(all: Declarations | undefined, name: string): Declaration | undefined {
+  return all?.children.find((each) => each.name === name);
+}
+
+export function haveSameSettings(a: Declaration | undefined, b: Declaration | undefined): boolean {
+  return dequal(settingsOf(a), settingsOf(b));
 }
