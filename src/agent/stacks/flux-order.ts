@@ -11,7 +11,7 @@ import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts
 import type { StackSetup } from "../runtime/setup.ts";
 import type { ClearedCommit } from "./cleared-commit.ts";
 import type { StackRegistry } from "./registry.ts";
-import { listLine, sharesInputs } from "./shared-inputs.ts";
+import { listLineage, sharesInputs } from "./shared-inputs.ts";
 
 interface Deps {
   readonly setup: StackSetup;
@@ -115,7 +115,7 @@ export class FluxOrder {
     const isVariableUnfinished =
       trigger === "inputs" &&
       listUnfinishedCommits(stack, changedAt).includes(changedAt) &&
-      sharesInputs(setup, listLine(setup, config));
+      sharesInputs(setup, listLineage(setup, config));
     if (isVariableUnfinished) return false;
     if (!followSameRef(config, setup.config)) return this.#isDeclaredEarlier(config);
     const lastChange = config.parent?.sharesCommit ? this.#lastChangeOf(config, status) : tip;

@@ -10,7 +10,7 @@ import type { RegisteredStack, StackRegistry } from "./registry.ts";
 type Registry = Pick<StackRegistry, "get" | "waitsOf">;
 
 /** A stack's ancestors from the top down, and then the stack. Each may pass a commit or a variable on to the next. */
-export function listLine({ stacks }: StackSetup, stack: StackConfig): readonly StackConfig[] {
+export function listLineage({ stacks }: StackSetup, stack: StackConfig): readonly StackConfig[] {
   return [
     ...(stack.parent?.lineage ?? []).flatMap((name) => stacks.current.get(name) ?? []),
     stack,
@@ -18,15 +18,15 @@ export function listLine({ stacks }: StackSetup, stack: StackConfig): readonly S
 }
 
 /** The other stack, and those of its ancestors that this one does not have. */
-export function listOtherLine(setup: StackSetup, other: StackConfig): readonly StackConfig[] {
-  return listLine(setup, other).filter(
+export function listOtherLineage(setup: StackSetup, other: StackConfig): readonly StackConfig[] {
+  return listLineage(setup, other).filter(
     (each) => each === other || !descendsFrom(setup.config, each.name),
   );
 }
 
 /** Whether one ConfigMap or Secret in the cluster can change both this stack and one of the others. */
 export function sharesInputs(setup: StackSetup, others: readonly StackConfig[]): boolean {
-  const own = listLine(setup, setup.config).flatMap(clusterSourcesOf);
+  const own = listLineage(setup, setup.config).flatMap(clusterSourcesOf);
   return others
     .flatMap(clusterSourcesOf)
     .some((id) => own.some((each) => isSameDataObject(each, id)));
@@ -38,7 +38,7 @@ export function sharesInputs(setup: StackSetup, others: readonly StackConfig[]):
  */
 export function catchUp(setup: StackSetup, registry: Registry, other: RegisteredStack): boolean {
   const versions = other.source.inputs.sourceVersions;
-  const isDifferent = listLine(setup, setup.config)
+  const isDifferent = listLineage(setup, setup.config)
     .flatMap(({ name }) => [...(registry.get(name)?.source.inputs.sourceVersions ?? [])])
     .some(([key, own]) => (versions.get(key) ?? own) !== own);
   if (isDifferent) other.source.inputs.readAgain();
@@ -64,14 +64,14 @@ export function checkSharedInputs(
 ): Dependency["sharedInputs"] {
   const { config, stacks } = setup;
   const local = registry.get(dependency.name);
-  if (local === undefined || !sharesInputs(setup, listLine(setup, config))) return undefined;
-  const line = listOtherLine(setup, dependency);
-  const isShared = sharesInputs(setup, line);
+  if (local === undefined || !sharesInputs(setup, listLineage(setup, config))) return undefined;
+  const lineage = listOtherLineage(setup, dependency);
+  const isShared = sharesInputs(setup, lineage);
   const descendants = (descendsFrom(config, dependency.name) ? [] : stacks.current.all).filter(
     (each) =>
       descendsFrom(each, dependency.name) && sharesInputs(setup, [each]) && isCounted(setup, each),
   );
-  const readers = [...(isShared ? line : []), ...descendants].flatMap(
+  const readers = [...(isShared ? lineage : []), ...descendants].flatMap(
     ({ name }) => registry.get(name) ?? [],
   );
   // A parent learns of a child's rollout only in its next pass.
@@ -85,5 +85,7 @@ export function checkSharedInputs(
 
 /** Neither a removed child nor an environment is part of its ancestors' rollout. */
 function isCounted(setup: StackSetup, stack: StackConfig): boolean {
-  return listLine(setup, stack).every(({ parent }) => !parent?.isRemoved && !parent?.environment);
+  return listLineage(setup, stack).every(
+    ({ parent }) => !parent?.isRemoved && !parent?.environment,
+  );
 }

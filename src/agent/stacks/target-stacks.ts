@@ -14,7 +14,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
-import { catchUp, listLine, listOtherLine, sharesInputs } from "./shared-inputs.ts";
+import { catchUp, listLineage, listOtherLineage, sharesInputs } from "./shared-inputs.ts";
 import type { StackReader } from "./stack-reader.ts";
 
 /** How long the plan of a stack that no loop of this process runs is used. */
@@ -108,7 +108,7 @@ export class TargetStacks {
   /** Whether one commit or variable can change both stacks. If not, only a change that is known holds. */
   #mayChangeTogether(stack: StackConfig): boolean {
     const { setup } = this.#deps;
-    const [own, other] = [listLine(setup, setup.config), listLine(setup, stack)];
+    const [own, other] = [listLineage(setup, setup.config), listLineage(setup, stack)];
     return sharesInputs(setup, other) || own.some((a) => other.some((b) => followSameRef(a, b)));
   }
 
@@ -125,8 +125,8 @@ export class TargetStacks {
     const { registry, setup } = this.#deps;
     const { config } = local.setup;
     const { target, tip } = local.source;
-    const line = listOtherLine(setup, config).flatMap(({ name }) => registry.get(name) ?? []);
-    const behind = line.filter((each) => !catchUp(setup, registry, each));
+    const lineage = listOtherLineage(setup, config).flatMap(({ name }) => registry.get(name) ?? []);
+    const behind = lineage.filter((each) => !catchUp(setup, registry, each));
     if (behind.some(({ errors }) => !errors.has("cluster") && !errors.has("source"))) {
       return notObserved(config.name);
     }
