@@ -62,7 +62,7 @@ export async function findFault(
     const reason = await checkReference(id, context);
     if (reason !== undefined) return { reason, detail: objectKey(id) };
   }
-  return dryRunEdit({ original, edited, drifts: [...drifts, ...defaults] }, context);
+  return dryRunEdit({ original, edited, drifts: [...drifts, ...defaults], defaults }, context);
 }
 
 async function checkReference(
@@ -83,6 +83,8 @@ interface EditedManifest {
   readonly original: Manifest;
   readonly edited: Manifest;
   readonly drifts: readonly AdoptableDrift[];
+  /** Those of `drifts` that the server should add. */
+  readonly defaults: readonly AdoptableDrift[];
 }
 
 /**
@@ -90,7 +92,7 @@ interface EditedManifest {
  * and does not rely on fields that another manual edit has left in the live object.
  */
 async function dryRunEdit(
-  { original, edited, drifts }: EditedManifest,
+  { original, edited, drifts, defaults }: EditedManifest,
   { setup: { ports, rules } }: ProofContext,
 ): Promise<Fault | undefined> {
   const ref = { id: edited.id, apiVersion: edited.apiVersion };
@@ -116,7 +118,9 @@ async function dryRunEdit(
   // Some objects cannot be created a second time, with or without the edit.
   const isInvalid = created instanceof ClusterError && created.code === "invalid";
   if (isInvalid && !((await create(original)) instanceof ClusterError)) return faultOf(created);
-  const isAsMade = [applied, created].some(
+  // An apply keeps a field that is still live, whether or not the server would add it.
+  const isStillLive = defaults.some((each) => storesLiveValues(live, [each]));
+  const isAsMade = (isStillLive ? [created] : [applied, created]).some(
     (result) => !(result instanceof ClusterError) && storesLiveValues(result, drifts),
   );
   return isAsMade ? undefined : { reason: "rejected" };

@@ -87,6 +87,31 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
   return suiteSize({ sample: rounds.slice(1), soak: rounds });
 }
 
+function objectOf(command: string): string | undefined {
+  return command.split(" ").find((word) => word.includes("/shop-"));
+}
+
+/**
+ * The changes of one kubectl command to one object are adopted together or not at all. A removal names no
+ * field manager, so it joins all changes of its object.
+ */
+function listReasons(edits: readonly Edit[], tool: keyof typeof TOOLS): readonly string[] {
+  function groupOf(command: string): string {
+    const hasRemoval = edits.some(
+      ([other]) =>
+        objectOf(other) === objectOf(command) && REMOVALS.some(([each]) => each === other),
+    );
+    return `${objectOf(command)} ${hasRemoval ? "" : command.split(" ")[0]}`;
+  }
+  const refusedGroups = new Set(
+    edits.flatMap(([command, reasons]) => (reasons?.[tool] ? groupOf(command) : [])),
+  );
+  return edits.flatMap(
+    ([command, reasons]) =>
+      reasons?.[tool] ?? (refusedGroups.has(groupOf(command)) ? "same-edit" : []),
+  );
+}
+
 /** Runs a command and returns its JSON for the first stack. Only `sync` must exit with 0. */
 async function runCliForStackJson<Stack>(
   { folder }: Workspace,
@@ -154,7 +179,7 @@ describeReal("seeded live edits of overlays and charts", () => {
           refused,
           files: changedFiles,
         } = await runCliForStackJson<StackAdoption>(workspace, "adopt", "--folder", tree);
-        const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
+        const reasons = listReasons(edits, tool);
         const scenario = JSON.stringify({ edits, edited, refused });
         expect(refused.map(({ reason }) => reason).toSorted(), `in ${scenario}`).toEqual(
           reasons.toSorted(),
