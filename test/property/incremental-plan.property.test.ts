@@ -9,7 +9,11 @@ import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 import { seededRandom } from "./simulation/random.ts";
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 6, soak: 300 }) }, (_, seed) => seed);
+/** In seed 18, a source is lost before a plan with open queries. */
+const SEEDS = suiteSize({
+  sample: [0, 1, 2, 3, 4, 5, 18],
+  soak: Array.from({ length: 300 }, (_, seed) => seed),
+});
 const PASSES = 40;
 
 test.each(SEEDS)(

@@ -81,7 +81,9 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     snapshot.family?.removal !== undefined &&
     snapshot.desired.manifests.length === 0 &&
     decisions.orphans.every(({ step }) => !step);
-  const lostSources = context.findPlans(hasLostSources).flatMap((each) => each.lostSources ?? []);
+  // While queries are open, the context may still have decisions of the previous plan.
+  const withLosses = decisions === UNDECIDED ? [] : context.findPlans(hasLostSources);
+  const lostSources = withLosses.flatMap((each) => each.lostSources ?? []);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
