@@ -81,8 +81,7 @@ export class FluxOrder {
   ): Promise<boolean> {
     const { rolledOut = 0, total = 0 } = status.children ?? {};
     if (rolledOut === total) return true;
-    const { all } = this.#deps.setup.stacks.current;
-    const children = all.filter(({ parent }) => parent?.name === config.name);
+    const children = this.#deps.setup.stacks.current.childrenOf(config.name);
     const awaitsChildren = isAwaited && config.parent?.tool?.skipsHealth !== true;
     return children.length >= total && this.#mayPassAll(children, awaitsChildren);
   }

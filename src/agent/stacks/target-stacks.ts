@@ -184,8 +184,7 @@ export class TargetStacks {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a blocker names its target by key
       const key = id as ObjectKey;
       const names = name === undefined ? registry.objects.find(key, config.name) : [name];
-      const children =
-        name === undefined ? [] : stacks.current.all.filter((each) => each.parent?.name === name);
+      const children = name === undefined ? [] : stacks.current.childrenOf(name);
       const statuses = [...names].flatMap((each) => registry.get(each)?.ownStatus ?? []);
       return [...statuses, ...(plan && name === undefined ? [plan] : [])]
         .flatMap(({ objects }) => withoutReady(objects))

@@ -12,8 +12,9 @@ export class StackSet {
   readonly all: readonly StackConfig[];
   readonly #indexByName = once(() => new Map(this.all.map(({ name }, index) => [name, index])));
   readonly #stacksByPromotionKey = once(() => groupBy(this.all, promotionKey));
+  readonly #stacksByParent = once(() => groupBy(this.all, ({ parent }) => parent?.name));
 
-  readonly #namesInCycles = once(() => findNamesInCycles(this.all));
+  readonly #namesInCycles = once(() => findNamesInCycles(this));
 
   constructor(all: readonly StackConfig[]) {
     this.all = all;
@@ -21,6 +22,10 @@ export class StackSet {
 
   get(name: string): StackConfig | undefined {
     return this.all[this.#indexByName().get(name) ?? -1];
+  }
+
+  childrenOf(name: string): readonly StackConfig[] {
+    return this.#stacksByParent().get(name) ?? [];
   }
 
   /** The stacks and everything that they depend on, directly or not. */
@@ -62,14 +67,13 @@ export function descendsFrom(stack: StackConfig, ancestorName: string): boolean 
  * The stacks that are in a cycle of `dependsOn`. In the graph, the node `name/*` stands for a stack together
  * with its descendants.
  */
-function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> {
-  const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
+function findNamesInCycles(stacks: StackSet): ReadonlySet<string> {
   const graph = new Map<string, readonly string[]>();
-  for (const stack of stacks) {
+  for (const stack of stacks.all) {
     const { name, dependsOn = [] } = stack;
     const targets = dependsOn.map((each) => (descendsFrom(stack, each) ? each : `${each}/*`));
     graph.set(name, targets);
-    graph.set(`${name}/*`, [name, ...(childrenOf.get(name) ?? []).map((each) => `${each.name}/*`)]);
+    graph.set(`${name}/*`, [name, ...stacks.childrenOf(name).map((each) => `${each.name}/*`)]);
   }
   const cycles = findStronglyConnectedComponents(graph).filter(({ length }) => length > 1);
   return new Set(cycles.flat());
