@@ -220,7 +220,8 @@ describeParser("a rollback", {
 });
 
 describeParser("held declarations", {
-  parse: parseHeldDeclarations,
+  // Empty text stands for no record.
+  parse: (text) => parseHeldDeclarations(text) ?? { commit: "" },
   acceptsAll: true,
   write: JSON.stringify,
   samples: jsonSamples({ commit: "a", inputs: "b", unapproved: ["web"], followsTool: true }),

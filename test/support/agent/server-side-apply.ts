@@ -152,7 +152,7 @@ function isSubresourceEntry(entry: Json): boolean {
   return textAt(entry, "subresource") !== undefined;
 }
 
-function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
+export function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
   const removedKeys = new Set(Object.keys(patch).filter((key) => patch[key] === null));
   const keptFields = Object.entries(value).filter(([key]) => !removedKeys.has(key));
   const patchedEntries = Object.entries(patch).flatMap(

@@ -1,7 +1,12 @@
 import { suspendStack } from "../../../src/agent/operations/controls.ts";
-import { canonicalText, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
+import {
+  canonicalText,
+  isJsonEqual,
+  type JsonObject,
+  objectAt,
+} from "../../../src/core/model/object/json.ts";
 import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
-import { applyObject, editObject } from "../agent/server-side-apply.ts";
+import { applyObject, editObject, mergePatch } from "../agent/server-side-apply.ts";
 import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { secret, WATCH_LABEL } from "../plan/restart-fixture.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
@@ -102,7 +107,9 @@ export class World {
 
   patch(name: SourceName, patch: JsonObject, manager = "kubectl-patch"): void {
     const live = this.#live(name);
-    if (live !== undefined) this.#cluster.put(editObject(live, manager, patch), manager);
+    // The API server stores no update that changes nothing.
+    if (live === undefined || isJsonEqual(mergePatch(live, patch), live)) return;
+    this.#cluster.put(editObject(live, manager, patch), manager);
   }
 
   async suspend(isSuspended: boolean): Promise<void> {
@@ -135,7 +142,9 @@ export class World {
     const { pods, template } = this.workload;
     // The agent stores its state at most once a second.
     const isStored = clock.now() >= this.#passedAtMs + 1_000;
-    this.#judge.recordLook(pods, { isStored, isRolling: this.workload.isRolling });
+    // Its rollout has not ended for the agent while a workload recovers from a crash loop.
+    const isRolling = this.workload.isRolling || pods.some(({ runs }) => runs.length > 2);
+    this.#judge.recordLook(pods, { isStored, isRolling });
     this.#passedAtMs = clock.now();
     await reconciler.source.fetch();
     await reconciler.pass();
@@ -153,9 +162,9 @@ export class World {
     for (let count = 0; count < 20 && this.workload.step(); count += 1) await this.pass();
   }
 
-  /** Runs the agent and the controller until nothing is left to do. */
+  /** Runs the agent and the controller until nothing is left to do, even after a crash loop. */
   async settle(): Promise<void> {
-    for (let quietRounds = 0, count = 0; quietRounds < 2 && count < 8; count += 1) {
+    for (let quietRounds = 0, count = 0; quietRounds < 2 && count < 40; count += 1) {
       await this.pass();
       await this.rollOut();
       await this.wait(5_000);

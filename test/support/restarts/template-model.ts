@@ -20,11 +20,10 @@ type Baseline =
 export interface ExpectedState {
   /** By workload: how many pod templates it has had. */
   readonly templateCounts: ReadonlyMap<string, number>;
-  /**
-   * The workloads that may have had one template fewer: the pods of their restart by hand may have
-   * read the new content, which depends on the order within the burst.
-   */
+  /** The workloads that may have had one template fewer, because what their pods read depends on timing. */
   readonly maybeSpared?: ReadonlySet<string>;
+  /** The keys of the baselines whose pods may have started while that Secret or ConfigMap was deleted. */
+  readonly missed?: ReadonlySet<string>;
   /** The baseline against which changes are detected, by workload and Secret or ConfigMap. */
   readonly baselines: ReadonlyMap<string, Baseline>;
   /** The numbers of the digest keys, newest last. */
@@ -52,7 +51,8 @@ export function initialExpectedState(scenario: Scenario): ExpectedState {
  * A workload gets one new pod template if the content of a watched Secret or ConfigMap changes, an
  * optional one is created, or Git changes the template. It gets none if a Secret or ConfigMap is
  * seen for the first time, changes only its metadata, is deleted, or is recreated unchanged. A
- * change of content goes undetected if the digest key of its baseline was removed.
+ * change of content goes undetected if the digest key of its baseline was removed. Pods that may
+ * have started while it was deleted or had another content may be restarted too.
  */
 export function expectedStateAfter(
   before: ExpectedState,
@@ -74,21 +74,64 @@ export function expectedStateAfter(
       before: { ...before, baselines, keys },
     });
     const agentChangesTemplate = isRecreated || hasTemplateCommit || update.isChanged;
-    const count = (before.templateCounts.get(workload.name) ?? 0) + (agentChangesTemplate ? 1 : 0);
+    const { isInDoubt, missed } = findDoubt(workload, burst, {
+      before,
+      state,
+      baselines: update.baselines,
+      startsPods: agentChangesTemplate || isRestartedManually,
+    });
+    const count =
+      (before.templateCounts.get(workload.name) ?? 0) + (agentChangesTemplate || isInDoubt ? 1 : 0);
+    const mayHaveRead = isRestartedManually && update.isChanged && !hasTemplateCommit;
     return {
       name: workload.name,
       count: count + (isRestartedManually ? 1 : 0),
       baselines: update.baselines,
-      isMaybeSpared: isRestartedManually && update.isChanged && !hasTemplateCommit,
+      missed,
+      isMaybeSpared: mayHaveRead || (isInDoubt && !agentChangesTemplate),
     };
   });
   return {
     templateCounts: new Map(results.map(({ name, count }) => [name, count])),
     maybeSpared: new Set(results.filter((each) => each.isMaybeSpared).map(({ name }) => name)),
+    missed: new Set(results.flatMap(({ missed }) => missed)),
     baselines: new Map(results.flatMap(({ baselines }) => [...baselines])),
     keys,
   };
 }
+
+interface DoubtInput
+  extends Pick<ModelInput, "before" | "state">,
+    Pick<ExpectedState, "baselines"> {
+  readonly startsPods: boolean;
+}
+
+/** Whether pods may have read something else than a watched source has now, and which deleted ones they miss. */
+function findDoubt(
+  workload: ScenarioWorkload,
+  { agentAction, events }: Burst,
+  { baselines, before, startsPods, state }: DoubtInput,
+): { readonly isInDoubt: boolean; readonly missed: readonly string[] } {
+  // An agent that is killed may not have stored what its last pods read.
+  const hasUnknownPods =
+    agentAction === "restart" ||
+    events.some(({ name, what }) => name === workload.name && what === "roll");
+  const watched = workload.uses
+    .map(({ source }) => ({ source, key: `${workload.name} ${source}` }))
+    .filter(({ key }) => baselines.has(key));
+  const deleted = watched.filter(({ source }) => state.sources.get(source)?.content === undefined);
+  const isInDoubt = watched.some(
+    (each) =>
+      !deleted.includes(each) &&
+      (before.missed?.has(each.key) === true ||
+        (hasUnknownPods &&
+          events.some(({ name, what }) => name === each.source && WRITES.has(what)))),
+  );
+  const missed = deleted.filter(({ key }) => startsPods || isInDoubt || before.missed?.has(key));
+  return { isInDoubt, missed: missed.map(({ key }) => key) };
+}
+
+const WRITES: ReadonlySet<string> = new Set(["content", "drift", "recreate"]);
 
 interface ModelInput {
   readonly scenario: Scenario;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { idOf, isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { addressIn, deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
@@ -111,6 +112,8 @@ interface TestState {
   stack: TestStack;
   requests: NumberedRequests;
   contentVersion: number;
+  /** The uids of the pods that had started before the last change. */
+  podsAtChange: ReadonlySet<string>;
   /** Gives the Secret a content that it has never had. */
   change(): Promise<void>;
 }
@@ -198,7 +201,10 @@ async function openTestState(
     stack,
     requests,
     contentVersion: 0,
+    podsAtChange: new Set(),
     async change() {
+      const started = (await listPods(state)).filter(({ isRunning }) => isRunning);
+      state.podsAtChange = new Set(started.map(({ uid }) => uid));
       state.contentVersion += 1;
       await changeCase.change(state.stack, state.contentVersion);
     },
@@ -223,12 +229,10 @@ async function runWithFault(
     ["web", "api"].map(async (name) => {
       const count = (after.get(name) ?? 0) - (before.get(name) ?? 0);
       const isCountInRange = count >= 1 && count <= templatesMax;
-      const digest = await templateDigest(state.stack, name);
+      const hasWanted = await runsContent(state, name, wanted);
       return [
         ...(isCountInRange ? [] : [`request ${requestIndex}: ${name} got ${count} pod templates`]),
-        ...(digest === wanted
-          ? []
-          : [`request ${requestIndex}: ${name} has ${digest}, not ${wanted}`]),
+        ...(hasWanted ? [] : [`request ${requestIndex}: ${name} lacks the latest content`]),
       ];
     }),
   );
@@ -293,9 +297,25 @@ async function expectedDigest({ namespace, agentNamespace }: TestStack): Promise
   return contentDigest(keysSecret, await admin().get(db));
 }
 
-async function templateDigest(stack: TestStack, name: string): Promise<string> {
-  const live = await admin().get(addressIn(stack.namespace, web(name, 0)));
+/** Pods that a restart for an earlier content has created, and that started after the last change, have read it. */
+async function runsContent(state: TestState, name: string, digest: string): Promise<boolean> {
+  const live = await admin().get(addressIn(state.stack.namespace, web(name, 0)));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
   const digests = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT_PREFIX));
-  return digests.map(([, value]) => (typeof value === "string" ? value : "")).join(" ");
+  if (digests.length === 1 && digests[0]?.[1] === digest) return true;
+  const own = (await listPods(state)).filter((pod) => pod.name.startsWith(`${name}-`));
+  return own.length > 0 && own.every(({ uid }) => !state.podsAtChange.has(uid));
+}
+
+async function listPods({ stack: { namespace } }: TestState) {
+  const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
+  return pods.flatMap((pod) =>
+    isTerminating(pod)
+      ? []
+      : {
+          name: idOf(pod).name,
+          uid: uidOf(pod),
+          isRunning: textAt(pod, "status", "phase") === "Running",
+        },
+  );
 }
