@@ -1,5 +1,6 @@
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import { type Declarations, findChild } from "../../core/config/children/declarations.ts";
 import {
+  haveSameLocation,
   listChangedChildren,
   listRelocatedChildren,
   overlayDeclarations,
@@ -27,8 +28,6 @@ export interface Ahead extends ChildrenAhead {
 interface Given {
   /** What the children have now. */
   readonly declarations: Declarations | undefined;
-  /** Whether a child that the tip does not declare may go. A window would have to hold that. */
-  readonly mayRemove: boolean;
   /** Whether all windows are those of an Application's project. They hold only the parent's declarations. */
   readonly hasOnlySyncWindows: boolean;
   rolloutsOf(child: string): readonly RolloutRecord[];
@@ -61,6 +60,7 @@ export class AheadTracker {
       source.held.declarations,
       tipDeclarations,
       target.tip.state,
+      source.pins.isWindowClosed,
       rollback && rollbackKeyOf(rollback),
     ];
     if (haveSameItems(this.#last?.key ?? [], [...key, text])) return this.#last?.ahead;
@@ -120,7 +120,8 @@ async function findNewest(
   const { target, tipDeclarations } = source;
   const kept = findKept(source, given);
   if (kept !== undefined) return { newest: kept, unread: [] };
-  if (target.tip.state === "valid" && (given.mayRemove || isNewRollback)) {
+  // A closed window keeps a child that the tip no longer declares.
+  if (target.tip.state === "valid" && (!source.pins.isWindowClosed || isNewRollback)) {
     return { newest: tipDeclarations, unread: [] };
   }
   const own = (await readFallback(source, isNewRollback && !given.declarations))?.declarations;
@@ -157,13 +158,17 @@ function divide(
   // These had left the parent's revision before the rollback's target.
   const { changedChildren: changedBefore = [], movedChildren: movedBefore = [] } =
     history.kept[0] ?? {};
-  function staysAdded(name: string): boolean {
-    return (
-      isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history)
-    );
+  const staying = newest.children.filter(
+    ({ name }) =>
+      isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history),
+  );
+  /** A former name would come back only to find its objects taken. */
+  function staysAddedOrRenamed(name: string): boolean {
+    const former = findChild(newest, name) ? undefined : findChild(target, name);
+    return staying.some((each) => each.name === name || (former && haveSameLocation(former, each)));
   }
   const pinned = listRelocatedChildren(target, newest).filter(
-    (name) => !movedBefore.includes(name) && !staysAdded(name),
+    (name) => !movedBefore.includes(name) && !staysAddedOrRenamed(name),
   );
   const changed = listChangedChildren(target, newest).filter(
     (name) => !changedBefore.includes(name) && !pinned.includes(name),

@@ -290,7 +290,6 @@ export class ParentFeed {
     const { parent, windows = [] } = this.#family.tree().byName.get(this.#name) ?? {};
     return {
       declarations: this.#record.declarations,
-      mayRemove: windows.length === 0,
       hasOnlySyncWindows: parent?.tool !== undefined && !windows.some((each) => each.inheritedFrom),
       rolloutsOf: (name) =>
         parseRollouts(readStoredState(this.#family.stateConfigMapOf(name) ?? {}).rollouts),

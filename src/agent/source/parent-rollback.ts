@@ -76,7 +76,9 @@ export class ParentRollbackFollower {
     const isResumed = stored !== undefined && state.hasResumed(stored);
     if (request === undefined && !isResumed) return false;
     const answer = request && (await this.#answer(request, stored, isResumed, tip));
-    if (request?.isTipMissing && this.#sharesCommit && (answer ?? stored) === undefined) {
+    // A comparison may take long enough for the parent to be resumed.
+    if (request?.rollback.since !== this.openRequest?.rollback.since) return false;
+    if (request && this.#mayPostpone(request) && (answer ?? stored) === undefined) {
       this.#postponed = rollbackKeyOf(request.rollback);
       return false;
     }
@@ -89,6 +91,11 @@ export class ParentRollbackFollower {
         ...(answer && storeRollback(answer, this.#rollouts, latest)),
       };
     });
+  }
+
+  /** Whether a child that finds nothing to undo looks again once Git can be read. */
+  #mayPostpone({ isTipMissing }: ParentRollback): boolean {
+    return isTipMissing && this.#sharesCommit;
   }
 
   /** @param isReplaced Whether `stored` answered an earlier request, which this one replaces. */
@@ -138,13 +145,13 @@ export class ParentRollbackFollower {
   }
 
   #listUndone(
-    { history, isDeclarationChanged }: ParentRollback,
+    { history, isDeclarationChanged, rollback }: ParentRollback,
     records: readonly RolloutRecord[],
   ): readonly RolloutRecord[] {
     const [target] = history?.kept ?? [];
     if (history === undefined || target === undefined) return [];
     const child = { hasOwnSource: !this.#sharesCommit, isDeclarationChanged };
-    return listUndoneInChild(records, { target, undone: history.undone }, child);
+    return listUndoneInChild(records, { rollback, target, undone: history.undone }, child);
   }
 
   /** If the child's history no longer reaches back so far, the parent's commit has its files. */
@@ -163,8 +170,9 @@ export class ParentRollbackFollower {
     if (newest === undefined) return undefined;
     const { declarations, desired } = newest.checkout;
     const commit = tip || newest.commit;
-    const isLeafAtTip = commit === newest.commit && (declarations?.children.length ?? 0) === 0;
-    if (isLeafAtTip && last.content === loader.digestContent(desired)) return undefined;
+    const canJudge = commit === newest.commit || this.#mayPostpone(request);
+    const isLeaf = (declarations?.children.length ?? 0) === 0;
+    if (canJudge && isLeaf && last.content === loader.digestContent(desired)) return undefined;
     return (await this.#hasChanged(request, commit))
       ? { commit, inputs: newest.inputsId }
       : undefined;

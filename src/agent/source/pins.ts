@@ -34,7 +34,7 @@ import type { RevisionLoader } from "./revision-loader.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
-import { decideWindow } from "./window-hold.ts";
+import { decideWindow, findClosedWindow } from "./window-hold.ts";
 
 /** How long to wait before retrying a pinned revision that failed to load. */
 const LOAD_RETRY_MS = 10_000;
@@ -124,6 +124,11 @@ export class Pins {
     const content = this.#deps.state.current?.content;
     if (content !== undefined) this.#storedRollback = this.#parseRollback(content.rollback ?? "");
     return this.#storedRollback;
+  }
+
+  /** What the calendar says now, whatever pins the stack. */
+  get isWindowClosed(): boolean {
+    return findClosedWindow(this.#setup, this.#deps.calendar).closedWindow !== undefined;
   }
 
   /** The facts that need no request. */

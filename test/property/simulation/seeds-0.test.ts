@@ -49,6 +49,15 @@ test("a stored in-sync status does not last through a slow render after a first 
   expect(await runSeeds(FAMILY, { from: 71, to: 72 })).toEqual([]);
 });
 
+test.each([
+  ["an unchanged child that cannot read its commit stays out of its parent's rollback", 459],
+  ["a new leader reverts drift after a resume while Git is down", 871],
+  ["a child is renamed in an open window while its parent is rolled back", 892],
+  ["a child stores no rollback that its parent has ended during the comparison", 1279],
+])("%s", async (_, seed) => {
+  expect(await runSeeds(FAMILY, { from: seed, to: seed + 1 })).toEqual([]);
+});
+
 describe("a child applies, prunes and rolls back the same beside siblings as alone", () => {
   test.each(seedRangesOfShard(SIBLINGS, 0))(
     "seeds $from to $to",

@@ -10,6 +10,7 @@ export class FakeLeases {
   readonly #leases = new Map<string, { holder: string; expiresAtMs: number }>();
   readonly #signals = new Map<string, LeaseSignals>();
   readonly #lastHolders = new Map<string, string>();
+  readonly #acquiredAtMs = new Map<string, number>();
   #count = 0;
 
   constructor(clock: ClockPort) {
@@ -23,6 +24,10 @@ export class FakeLeases {
   /** The process that last acquired a Lease, even if it has released it since. */
   lastHolderOf(name: string): string | undefined {
     return this.#lastHolders.get(name);
+  }
+
+  lastAcquiredAtMs(name: string): number | undefined {
+    return this.#acquiredAtMs.get(name);
   }
 
   /** Lets a dead process's Leases expire at once. */
@@ -80,6 +85,7 @@ export class FakeLeases {
     if (isAcquired && !mayAcquire()) return { kind: "not-held", holder: "", expiresAtMs };
     this.#leases.set(name, { holder, expiresAtMs: nowMs + LEASE_MS.expiry });
     this.#lastHolders.set(name, holder);
+    if (isAcquired) this.#acquiredAtMs.set(name, nowMs);
     return { kind: "held", renewBeforeMs: nowMs + LEASE_MS.write, isAcquired };
   }
 

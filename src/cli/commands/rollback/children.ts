@@ -78,7 +78,7 @@ export function findChildrenToRollBack(
     followers.add(name);
     const { rollouts, status } = readStoredState(live);
     const records = parseRollouts(rollouts);
-    const undoneRollouts = listUndoneInChild(records, { target, undone });
+    const undoneRollouts = listUndoneInChild(records, { rollback, target, undone });
     if (undoneRollouts.length === 0) return [];
     // The child was created by an undone rollout. The trigger `found` marks a stack that already
     // existed when its history began.
@@ -109,7 +109,11 @@ export function findChildRollbacks(
     names.add(state.parent);
     const records = parseRollouts(readStoredState(state.live).rollouts);
     const { commit = target.commit, inputs } =
-      findChildTarget(records, listUndoneInChild(records, { target, undone }), rollback) ?? {};
+      findChildTarget(
+        records,
+        listUndoneInChild(records, { rollback, target, undone }),
+        rollback,
+      ) ?? {};
     const { from, reason, since } = rollback;
     rollbacks.set(name, {
       from,

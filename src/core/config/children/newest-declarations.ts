@@ -156,11 +156,18 @@ const RELEASE_KEYS: ReadonlySet<string> = new Set([
 
 /** The children that are missing on one side, or whose declaration differs in more than the release. */
 export function listRelocatedChildren(a: Declarations, b: Declarations): readonly string[] {
-  return listDiffering(a, b, () => (each) => {
-    const spec = objectAt(each.object?.body, "spec") ?? each.spec;
-    const helms = [spec["helm"], objectAt(spec, "source", "helm")];
-    return [withoutReleaseKeys(spec), helms.map((helm) => textAt(helm, "releaseName"))];
-  });
+  return listDiffering(a, b, () => describeLocation);
+}
+
+/** Whether two declarations differ at most in their name and their release. */
+export function haveSameLocation(a: Declaration, b: Declaration): boolean {
+  return dequal(describeLocation(a), describeLocation(b));
+}
+
+function describeLocation(declaration: Declaration): unknown {
+  const spec = objectAt(declaration.object?.body, "spec") ?? declaration.spec;
+  const helms = [spec["helm"], objectAt(spec, "source", "helm")];
+  return [withoutReleaseKeys(spec), helms.map((helm) => textAt(helm, "releaseName"))];
 }
 
 /** The template of a set is kept whole, because the set has no stored revision of its own settings. */

@@ -10,6 +10,7 @@ import type { StoredRollback } from "./stored-rollback.ts";
 interface UndoneInParent {
   readonly target: RolloutRecord;
   readonly undone: readonly RolloutRecord[];
+  readonly rollback: Pick<StoredRollback, "oneStep">;
 }
 
 /**
@@ -18,9 +19,11 @@ interface UndoneInParent {
  */
 export function listUndoneInChild(
   records: readonly RolloutRecord[],
-  { target, undone }: UndoneInParent,
+  { rollback, target, undone }: UndoneInParent,
   child: { readonly hasOwnSource?: boolean; readonly isDeclarationChanged?: boolean } = {},
 ): readonly RolloutRecord[] {
+  // The child has taken its one step back already. Undoing that would bring back the release that it left.
+  if (rollback.oneStep && records[0]?.trigger === "rollback") return [];
   const changedAt = child.isDeclarationChanged === true ? undone.at(-1)?.start : undefined;
   return records.filter(
     (each) =>

@@ -129,6 +129,16 @@ export function findLastGood(
   return listGood(records, options)[0];
 }
 
+/** Whether the newest rollback went from `commit` to `recordedCommit`. */
+export function undoesRollback(
+  records: readonly RolloutRecord[],
+  recordedCommit: string,
+  commit: string,
+): boolean {
+  const index = records.findIndex(({ trigger }) => trigger === "rollback");
+  return records[index]?.commit === recordedCommit && records[index + 1]?.commit === commit;
+}
+
 /** Whether a rollback from `revision` has a rollout to return to. That of `revision` may not be recorded yet. */
 export function hasRollbackTarget(records: readonly RolloutRecord[], revision: string): boolean {
   const [from] = records;

@@ -37,7 +37,7 @@ export function keepRollbackData(
     if (keptDependent !== undefined) {
       keepReasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {
-      keepReasons.set(key, "a rollback removes no child stack that came from another parent");
+      keepReasons.set(key, "a rollback removes no child stack that had another name or parent");
     } else if (holder !== undefined) {
       keepReasons.set(key, `a rollback removes no child stack with data, such as ${holder.key}`);
     } else if (

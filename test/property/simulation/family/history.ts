@@ -50,6 +50,14 @@ export function namesOf({ names, releases }: FamilyCommit): readonly string[] {
   return MEMBERS.flatMap((member) => (releases[member].quality === "removed" ? [] : names[member]));
 }
 
+/** Whether a child is added, removed or renamed between two commits. */
+export function isRelocated(child: Member, a: FamilyCommit, b: FamilyCommit): boolean {
+  const [nameA, nameB] = [a, b].map(
+    ({ names, releases }) => releases[child].quality !== "removed" && names[child],
+  );
+  return nameA !== nameB;
+}
+
 export function drawFirstCommit(random: Random): FamilyCommit {
   function draw(): Release {
     return { number: 0, version: 1, hasExtra: random.chance(0.3), quality: "good" };

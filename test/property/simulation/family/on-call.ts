@@ -40,6 +40,8 @@ export class FamilyOnCall implements WorldObserver {
   readonly #suspensions: Order[] = [];
   readonly #rollbacks: RollbackOrder[] = [];
   readonly #world: FamilyWorld;
+  /** The keys of the parent's rollbacks that the user has ended. */
+  readonly #resumed = new Set<string>();
 
   constructor(world: FamilyWorld) {
     this.#world = world;
@@ -117,7 +119,9 @@ export class FamilyOnCall implements WorldObserver {
     const from = held.index > request.from.index ? request.from : held;
     const kind = stored?.inheritedFrom === undefined ? "own" : "inherited";
     const stepsBack = Math.max(request.stepsBack, this.#countSteps(member, from));
-    const times = { sinceMs: clock.now(), endMs: Infinity };
+    // An answer that crosses the parent's `resume` must be withdrawn at once.
+    const isResumed = kind === "inherited" && this.#resumed.has(request.key);
+    const times = { sinceMs: clock.now(), endMs: isResumed ? clock.now() : Infinity };
     this.#rollbacks.push({ ...request, kind, from, to, stepsBack, ...times });
   }
 
@@ -144,7 +148,10 @@ export class FamilyOnCall implements WorldObserver {
     if (isSuspended) return this.#end(this.#suspensions, member);
     this.#endRollbacks(member);
     if (member !== "prod") return;
-    for (const order of this.#rollbacks) if (order.kind === "inherited") this.endRollback(order);
+    for (const order of this.#rollbacks) {
+      if (order.member === "prod") this.#resumed.add(order.key);
+      if (order.kind === "inherited") this.endRollback(order);
+    }
   }
 
   /** The orders for a removed child end with its state. Its parent may still pin it. */

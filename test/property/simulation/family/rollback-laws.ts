@@ -8,7 +8,14 @@ import {
 } from "../../../../src/core/plan/inventory/stored-rollback.ts";
 import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
 import { keyOfObject, releaseNumberOf, stateKeyOf } from "./cluster.ts";
-import { CHILDREN, type FamilyCommit, MEMBERS, type Member, memberOf } from "./history.ts";
+import {
+  CHILDREN,
+  type FamilyCommit,
+  isRelocated,
+  MEMBERS,
+  type Member,
+  memberOf,
+} from "./history.ts";
 import type { FamilyOnCall, RollbackOrder } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -21,6 +28,9 @@ export class RollbackLaws implements WorldObserver {
   readonly #onCall: FamilyOnCall;
   /** The releases that each member's object `main` has had. */
   readonly #ran = new Map(MEMBERS.map((member) => [member, new Set<number | undefined>()]));
+  /** When each member's object `main` last got another release. */
+  readonly #changedAtMs = new Map<Member, number>();
+  #wasStateRestored = false;
 
   constructor(world: FamilyWorld, onCall: FamilyOnCall) {
     this.#world = world;
@@ -29,7 +39,7 @@ export class RollbackLaws implements WorldObserver {
 
   onAgentWrite(key: ObjectKey, before?: JsonObject, after?: JsonObject): void {
     const owner = MEMBERS.find((each) => keyOfObject(each, "main") === key);
-    if (owner !== undefined) this.#ran.get(owner)?.add(releaseNumberOf(after));
+    if (owner !== undefined) this.#recordWrite(owner, before, after);
     const member = memberOf(key.replace(stateKeyOf(""), ""));
     if (member === undefined || after === undefined) return;
     // A renamed child begins with a new state, which may leave the rollback behind.
@@ -37,6 +47,20 @@ export class RollbackLaws implements WorldObserver {
     if (member === "prod") this.#checkPins(before, after);
     else if (this.#checkAnswer(member, before, after)) return;
     if (hasEnded) this.#checkEnd(member, key);
+  }
+
+  onStateRestored(): void {
+    this.#wasStateRestored = true;
+  }
+
+  #recordWrite(member: Member, before?: JsonObject, after?: JsonObject): void {
+    this.#ran.get(member)?.add(releaseNumberOf(after));
+    if (releaseNumberOf(before) === releaseNumberOf(after)) return;
+    this.#changedAtMs.set(member, this.#world.clock.now());
+  }
+
+  #runningNumberOf(member: Member): number {
+    return releaseNumberOf(this.#world.cluster.objects.get(keyOfObject(member, "main"))) ?? 0;
   }
 
   /** The parent keeps a child at its own commit only if it takes back the child's addition, removal or rename. */
@@ -67,13 +91,27 @@ export class RollbackLaws implements WorldObserver {
       if (isNew && before !== undefined) this.#checkUnasked(child, stored);
       return false;
     }
-    const answer = stored ? `goes back to ${stored.to.slice(0, 3)}` : "follows the tip";
-    this.#world.note(`  ${child} answers the parent's rollback: it ${answer}`);
+    if (stored === undefined) {
+      this.#checkFollows(request, after);
+      return true;
+    }
+    this.#world.note(
+      `  ${child} answers the parent's rollback: it goes back to ${stored.to.slice(0, 3)}`,
+    );
     this.#onCall.endRollback(request);
-    if (stored === undefined) this.#checkMayFollow(request);
-    if (isNew) this.#checkTarget(request, stored, after);
-    if (isNew || stored === undefined) this.#onCall.replaceRollback(request, stored);
+    if (!isNew) return true;
+    this.#checkTarget(request, stored, after);
+    this.#onCall.replaceRollback(request, stored);
     return true;
+  }
+
+  #checkFollows(request: RollbackOrder, state: JsonObject): void {
+    // A later name may follow the tip, because the pinned one keeps the objects.
+    if (pins(this.#world.cluster.states().get("prod"), request)) return;
+    this.#world.note(`  ${request.member} answers the parent's rollback: it follows the tip`);
+    this.#onCall.endRollback(request);
+    if (!this.#hasForgotten(request, state)) this.#checkMayFollow(request);
+    this.#onCall.replaceRollback(request, undefined);
   }
 
   /** An answer may cross the end of its request, and a renamed child takes its rollback along. */
@@ -87,12 +125,24 @@ export class RollbackLaws implements WorldObserver {
     else this.#onCall.replaceRollback(request, stored);
   }
 
+  /** Whether a child's state is from a backup, and has no rollout after the target. */
+  #hasForgotten({ to }: RollbackOrder, state: JsonObject): boolean {
+    const [newest] = parseRollouts(textAt(state, "data", "rollouts"));
+    const { index = Infinity } = this.#world.git.find(newest?.commit ?? "") ?? {};
+    return this.#wasStateRestored && index <= to.index;
+  }
+
   /** A child may ignore the rollback unless it runs, or is about to get, a release that this undoes. */
-  #checkMayFollow({ member, from, to }: RollbackOrder): void {
-    const { cluster } = this.#world;
+  #checkMayFollow({ member, from, key, to }: RollbackOrder): void {
     if (this.#commitsSince(from).some((each) => differs(member, from, each))) return;
     const { number, quality } = from.releases[member];
-    const running = releaseNumberOf(cluster.objects.get(keyOfObject(member, "main"))) ?? 0;
+    const running = this.#runningNumberOf(member);
+    // The target is an earlier rollback of the parent, which the child was resumed from before it went back.
+    const changedAtMs = this.#changedAtMs.get(member) ?? 0;
+    const predatesTarget = this.#onCall
+      .rollbacksOf("prod", 0)
+      .some((each) => each.key !== key && each.to === to && each.sinceMs > changedAtMs);
+    if (predatesTarget && running === number) return;
     const isDue = quality === "good" || quality === "broken";
     if (running > to.index || (isDue && number > to.index)) {
       this.#report(`${member} does not go back with its parent`);
@@ -112,7 +162,10 @@ export class RollbackLaws implements WorldObserver {
       .rollbacksOf(member, 0)
       .some(({ kind }) => kind !== "requested");
     // Without `--to`, a child undoes only its newest release, however far its parent goes.
-    const newest = stepsBack === Infinity ? 0 : from.releases[member].number;
+    const newest =
+      stepsBack === Infinity
+        ? 0
+        : Math.max(from.releases[member].number, this.#runningNumberOf(member));
     const isFarEnough = number <= wanted.number || number < newest;
     if (!this.#commitsSince(to).some((each) => differs(member, to, each))) {
       this.#report(`${member} goes back with its parent although it is unchanged`);
@@ -187,12 +240,4 @@ function pins(state: JsonObject | undefined, { key, member }: RollbackOrder): bo
 
 function differs(member: Member, a: FamilyCommit, b: FamilyCommit): boolean {
   return a.releases[member] !== b.releases[member] || isRelocated(member, a, b);
-}
-
-/** Whether a child is added, removed or renamed between two commits. */
-function isRelocated(child: Member, a: FamilyCommit, b: FamilyCommit): boolean {
-  const [nameA, nameB] = [a, b].map(
-    ({ names, releases }) => releases[child].quality !== "removed" && names[child],
-  );
-  return nameA !== nameB;
 }

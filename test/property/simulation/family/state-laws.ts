@@ -13,6 +13,7 @@ import {
 } from "./cluster.ts";
 import {
   type FamilyCommit,
+  isRelocated,
   isWorkload,
   MEMBERS,
   type Member,
@@ -158,7 +159,7 @@ export class StateLaws implements WorldObserver {
     }
   }
 
-  /** A restart without a change from Git or a user's order leaves the stored status until its first pass. */
+  /** A new leader without a change from Git or a user's order leaves the stored status until its first pass. */
   get #isIdleStart(): boolean {
     const { git, isStartDelayed } = this.#world;
     return (
@@ -200,7 +201,9 @@ export class StateLaws implements WorldObserver {
     const isMissing = this.#writes.applied.has(key) && (member === "prod" || member === "web");
     if (live === undefined ? !isMissing : !isEdited(live)) return;
     if (this.#isRemoved(member) || (member === "web" && this.#isPausedByHook(live))) return;
-    if (git.isDown && this.#awaitsDroppedRevision(member)) return;
+    if (git.isDown && (this.#awaitsDroppedRevision(member) || this.#isHalfRenamed(member, live))) {
+      return;
+    }
     if (this.#isHeldByRestore(member, live)) return;
     const law = git.failingSinceMs === undefined ? "Drift" : "Drift without Git";
     this.#suspect(law, `${key} is not ${live ? "reverted" : "recreated"}`, LIMIT_MS.write);
@@ -244,6 +247,7 @@ export class StateLaws implements WorldObserver {
     const isDbDone =
       !git.isDown &&
       this.#onCall.rollbacksOf("db").length === 0 &&
+      !this.#awaitsValidParent("db", git.tip) &&
       this.findDifference("db", git.tip) === undefined;
     return !isDowngrade && !isDbDone;
   }
@@ -274,10 +278,16 @@ export class StateLaws implements WorldObserver {
     const isOverridden =
       (fetched.overrides === "prod" || (fetched.overrides === member && isDeclared)) &&
       this.#onCall.rollbacksOf(member, 0).length === 0;
-    const needsParent = member === "prod" || fetched.releases[member].quality === "removed";
-    const isHeld = needsParent && fetched.releases.prod.quality === "invalid";
-    const mayBegin = (isWindowOpen || isOverridden) && !isHeld;
+    const mayBegin = (isWindowOpen || isOverridden) && !this.#awaitsValidParent(member, fetched);
     return isReadable && mayBegin ? ["Progress", fetched] : undefined;
+  }
+
+  /** An invalid parent removes no child, so a renamed one cannot take over its objects either. */
+  #awaitsValidParent(member: Member, { names, releases }: FamilyCommit): boolean {
+    const owner = ownerOf(this.#world.cluster.objects.get(keyOfObject(member, "main")));
+    const isRenamed = owner !== undefined && owner !== names[member];
+    const needsParent = member === "prod" || isRenamed || releases[member].quality === "removed";
+    return needsParent && releases.prod.quality === "invalid";
   }
 
   #findDueRollback(
@@ -291,6 +301,7 @@ export class StateLaws implements WorldObserver {
       .some(({ releases }) => releases[member].quality === "removed");
     if (wasRemoved && (git.isDown || order.kind !== "requested")) return undefined;
     if (!git.isDown) return ["Rollback", order.to];
+    if (order.kind === "requested" && isRelocated(member, order.to, order.from)) return undefined;
     return order.stepsBack <= settings.revisions ? ["Rollback without Git", order.to] : undefined;
   }
 
@@ -317,7 +328,7 @@ export class StateLaws implements WorldObserver {
     const isTipDue =
       law === "Progress" &&
       commit?.releases[member].quality !== "invalid" &&
-      this.#findDueCommit("prod") !== undefined;
+      this.#findDueCommit("prod")?.[0] === "Progress";
     return (
       !isTipDue &&
       this.#statusesOf(member).some(({ objects, orphans }) =>
@@ -347,6 +358,11 @@ export class StateLaws implements WorldObserver {
       this.#world.git.commits.some(({ releases }) => releases[member].quality === "removed") &&
       this.#statusesOf(member).every(({ removed }) => removed)
     );
+  }
+
+  /** Whether the object still belongs to a former name, whose removal the page shows. */
+  #isHalfRenamed(member: Member, live: JsonObject | undefined): boolean {
+    return this.#statusesOf(member).some(({ name, removed }) => removed && name === ownerOf(live));
   }
 
   #statusesOf(member: Member): readonly StackStatus[] {

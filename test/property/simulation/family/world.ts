@@ -59,7 +59,6 @@ const POD_MS = { start: 8_000, grace: 30_000 } as const;
 /** A running process of the agent. */
 export interface SimReplica extends AgentProcess {
   readonly id: string;
-  readonly startMs: number;
   readonly lifecycle: Lifecycle;
   readonly connection: ProcessConnection;
   readonly workDirectory: Set<string>;
@@ -127,12 +126,11 @@ export class FamilyWorld<Commit extends SimCommit = FamilyCommit> {
     return render !== undefined && !this.#isWindowOpenAt(render.startMs);
   }
 
-  /** Whether a slow render delays the first passes of a process. */
+  /** Whether a slow render delays the first passes of a leader. */
   get isStartDelayed(): boolean {
     const render = this.#slowRenders.current;
-    return [...this.replicas.values()].some(
-      ({ startMs }) => render && render.startMs >= startMs && render.startMs < startMs + 1_000,
-    );
+    const termMs = this.#leases.lastAcquiredAtMs(leaseNameOf("prod")) ?? Infinity;
+    return render !== undefined && render.startMs >= termMs && render.startMs < termMs + 1_000;
   }
 
   /** The file whose slow render is in progress. */
@@ -352,7 +350,7 @@ export class FamilyWorld<Commit extends SimCommit = FamilyCommit> {
       signal: AbortSignal.any([this.#end.signal, lifecycle.signal]),
       onCrash: (error) => this.report("Crash", String(error instanceof Error && error.stack)),
     });
-    const facts = { id, startMs: now(), connection, workDirectory, hasReadGit: () => hasReadGit };
+    const facts = { id, connection, workDirectory, hasReadGit: () => hasReadGit };
     this.replicas.set(id, { ...agent, ...facts, lifecycle });
   }
 

@@ -11,7 +11,14 @@ import {
   releaseNumberOf,
   stateKeyOf,
 } from "./cluster.ts";
-import { type FamilyCommit, MEMBERS, type Member, memberOf, type Release } from "./history.ts";
+import {
+  type FamilyCommit,
+  MEMBERS,
+  type Member,
+  memberOf,
+  type Release,
+  scopeOf,
+} from "./history.ts";
 import type { FamilyOnCall, Order } from "./on-call.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";
 
@@ -68,8 +75,20 @@ export class WriteLaws implements WorldObserver {
       // The parent may only return to what an ended rollback has undone.
       return isWindowOpen ? this.#onCall.rollbacksOf(member, 0).at(-1)?.from : undefined;
     }
-    const isOverridden = fetched.overrides === "prod" || fetched.overrides === member;
-    return isWindowOpen || isOverridden ? fetched : undefined;
+    return isWindowOpen || this.#isOverridden(member, fetched) ? fetched : undefined;
+  }
+
+  /** A trailer lasts until a commit changes the member, or for the parent, any child. */
+  #isOverridden(member: Member, { index, names, releases }: FamilyCommit): boolean {
+    const commits = this.#world.git.commits.slice(0, index + 1);
+    const lastDifferent = commits.findLastIndex((commit) =>
+      scopeOf(member).some(
+        (each) => commit.releases[each] !== releases[each] || commit.names[each] !== names[each],
+      ),
+    );
+    return commits
+      .slice(lastDifferent + 1)
+      .some(({ overrides }) => overrides === "prod" || overrides === member);
   }
 
   /** To an older state, what a later rollback has undone is still the running release. */

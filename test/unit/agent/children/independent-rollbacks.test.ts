@@ -31,6 +31,12 @@ function declare(name: string, spec: JsonObject) {
   return { [`clusters/prod/${name}.yaml`]: stackDocument(name, { source, ...spec }) };
 }
 
+/** Declares the folder `c` under this name. */
+function named(name: string) {
+  const spec = { source: { path: "c" }, namespace: "shop" };
+  return { "clusters/prod/c.yaml": stackDocument(name, spec) };
+}
+
 /** The child `team`, with the children `x` and `y`. */
 const TEAM = {
   "clusters/prod/team.yaml": stackDocument("team", {
@@ -141,12 +147,33 @@ test("a child goes back by one release, although its sibling failed each of thos
   expect(agent.values()).toEqual(["1", "1.1"]);
 });
 
+test("a child that has gone back by itself does not return to that release with its parent", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait({ ...app("a", "bad"), ...app("b", "1.1") });
+  await agent.pushAndWait(app("b", "1.2"));
+  await agent.rollBack("b");
+  await agent.rollBack();
+  expect(agent.values()).toEqual(["1", "1.1"]);
+});
+
 test("a child that was added while its sibling was failing goes back by one release, and stays", async () => {
   const agent = await runTeams();
   await agent.pushAndWait({ ...app("a", "bad"), ...app("c", "1") });
   await agent.pushAndWait(app("c", "2"));
   await agent.rollBack();
   expect(["a/a", "c/a"].map(agent.valueOf)).toEqual(["1", "1"]);
+});
+
+test("a child that was renamed while its sibling was failing goes back by one release, under its new name", async () => {
+  const agent = await runTeams({ ...named("old"), "c/a.yaml": configMapText("a", "1") });
+  await agent.pushAndWait({
+    ...app("a", "bad"),
+    ...named("new"),
+    "c/a.yaml": configMapText("a", "2"),
+  });
+  await agent.pushAndWait({ "c/a.yaml": configMapText("a", "3") });
+  expect(await agent.rollBack()).toBe("rolled-back");
+  expect(agent.valueOf("shop/a")).toBe("2");
 });
 
 test("a second rollback of the parent undoes only the newer release, and so does its end", async () => {
