@@ -2,16 +2,18 @@ import type { SourceConfig, StackConfig } from "../../core/config/agent-config.t
 import { followsBranch, rangeOf } from "../../core/config/git/ref.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { hasRolledBack } from "../../core/plan/inventory/rollout-history.ts";
 import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { readStateObject } from "../state/store.ts";
+import { readStateObject, type StateStore } from "../state/store.ts";
 
 type Setup = Pick<StackSetup, "config" | "ports" | "stateId">;
 
 /** Detects a commit that does not descend from the one that the cluster records. */
 export class HistoryCheck {
   readonly #setup: Setup;
+  readonly #state: Pick<StateStore, "rollouts">;
   #lastAcceptedCommit = "";
   /**
    * Whether a tip has passed this check since this replica became the leader. Until then, the repository
@@ -22,8 +24,9 @@ export class HistoryCheck {
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
 
-  constructor(setup: Setup) {
+  constructor(setup: Setup, state: Pick<StateStore, "rollouts">) {
     this.#setup = setup;
+    this.#state = state;
   }
 
   /** The commit that last failed this check. */
@@ -60,6 +63,9 @@ export class HistoryCheck {
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
     if (leavesHistoryToParent(this.#setup.config)) return undefined;
+    // A return to what a rollback has undone needs no proof from Git, which may be down.
+    const isResumed = hasRolledBack(this.#state.rollouts, { from: commit, to: recordedRevision });
+    if (isResumed) return undefined;
     if (await this.#isRecordedByParent(commit)) return undefined;
     const lastFailure = this.#failure;
     // Searching for a missing commit is too costly to repeat in each pass.

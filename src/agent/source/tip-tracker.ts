@@ -10,6 +10,7 @@ import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
+import type { StateStore } from "../state/store.ts";
 import type { ChartTracker } from "./chart-tracker.ts";
 import { HistoryCheck } from "./history-check.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
@@ -32,6 +33,7 @@ export interface TipDeps {
 }
 
 interface Parts {
+  readonly state: Pick<StateStore, "rollouts">;
   readonly inputs: Pick<StackInputs, "current">;
   readonly chart: ChartTracker;
   readonly loader: RevisionLoader;
@@ -79,7 +81,7 @@ export class TipTracker {
   constructor(setup: StackSetup, deps: TipDeps & Parts) {
     this.#setup = setup;
     this.#deps = deps;
-    this.#historyCheck = new HistoryCheck(setup);
+    this.#historyCheck = new HistoryCheck(setup, deps.state);
   }
 
   get state(): Tip["state"] {

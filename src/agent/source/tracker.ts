@@ -3,7 +3,6 @@ import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import { undoesRollback } from "../../core/plan/inventory/rollout-history.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { ActivationFacts, LatestFacts } from "../../core/target/facts.ts";
@@ -401,13 +400,7 @@ export class SourceTracker {
   async checkHistory(recordedCommit: string): Promise<boolean> {
     const { isRollback, revision } = this.target;
     const isEarlier = isRollback || findPin(this.#facts) !== undefined;
-    const commit = revision?.commit ?? "";
-    // A return to what a rollback has undone needs no proof from Git, which may be down.
-    const isResumed = undoesRollback(this.#deps.state.rollouts, recordedCommit, commit);
-    return this.#tip.checkHistory(
-      isResumed ? commit : recordedCommit,
-      isEarlier ? undefined : commit,
-    );
+    return this.#tip.checkHistory(recordedCommit, isEarlier ? undefined : (revision?.commit ?? ""));
   }
 
   async #activate(): Promise<void> {

@@ -25,10 +25,13 @@ async function openNewLeader(
   const tip = await source.findTip();
   const { reconciler, warnings } = openFakeStack();
   const { config, ports } = reconciler.setup;
-  const history = new HistoryCheck({
-    config: { ...config, source: { ...config.source, ...settings } },
-    ports: { ...ports, source },
-  });
+  const history = new HistoryCheck(
+    {
+      config: { ...config, source: { ...config.source, ...settings } },
+      ports: { ...ports, source },
+    },
+    { rollouts: [] },
+  );
   return { folder, source, first, tip, history, warnings };
 }
 

@@ -129,14 +129,13 @@ export function findLastGood(
   return listGood(records, options)[0];
 }
 
-/** Whether the newest rollback went from `commit` to `recordedCommit`. */
-export function undoesRollback(
+/** Whether the newest rollback went from the commit `from` back to `to`. */
+export function hasRolledBack(
   records: readonly RolloutRecord[],
-  recordedCommit: string,
-  commit: string,
+  { from, to }: { readonly from: string; readonly to: string },
 ): boolean {
   const index = records.findIndex(({ trigger }) => trigger === "rollback");
-  return records[index]?.commit === recordedCommit && records[index + 1]?.commit === commit;
+  return records[index]?.commit === to && records[index + 1]?.commit === from;
 }
 
 /** Whether a rollback from `revision` has a rollout to return to. That of `revision` may not be recorded yet. */
