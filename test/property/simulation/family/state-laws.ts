@@ -362,7 +362,12 @@ export class StateLaws implements WorldObserver {
 
   /** Whether the object still belongs to a former name, whose removal the page shows. */
   #isHalfRenamed(member: Member, live: JsonObject | undefined): boolean {
-    return this.#statusesOf(member).some(({ name, removed }) => removed && name === ownerOf(live));
+    const owner = ownerOf(live);
+    const statuses = this.#statusesOf(member);
+    return (
+      statuses.some(({ name, removed }) => removed && name === owner) &&
+      statuses.some(({ name, removed }) => !removed && name !== owner)
+    );
   }
 
   #statusesOf(member: Member): readonly StackStatus[] {
