@@ -62,7 +62,7 @@ export async function findFault(
     const reason = await checkReference(id, context);
     if (reason !== undefined) return { reason, detail: objectKey(id) };
   }
-  return dryRunEdit({ original, edited, drifts: [...drifts, ...defaults], defaults }, context);
+  return dryRunEdit({ original, edited, drifts, defaults }, context);
 }
 
 async function checkReference(
@@ -83,7 +83,6 @@ interface EditedManifest {
   readonly original: Manifest;
   readonly edited: Manifest;
   readonly drifts: readonly AdoptableDrift[];
-  /** Those of `drifts` that the server should add. */
   readonly defaults: readonly AdoptableDrift[];
 }
 
@@ -95,6 +94,7 @@ async function dryRunEdit(
   { original, edited, drifts, defaults }: EditedManifest,
   { setup: { ports, rules } }: ProofContext,
 ): Promise<Fault | undefined> {
+  const changes = [...drifts, ...defaults];
   const ref = { id: edited.id, apiVersion: edited.apiVersion };
   const observed = await readOrUnreadable(ports.cluster, ref);
   const live = observed.kind === "present" ? observed.object : {};
@@ -109,7 +109,7 @@ async function dryRunEdit(
   const created = await create(edited);
   if (applied instanceof ClusterError) {
     // The planner removes such defaults before it applies, which a dry run cannot do.
-    const removed = drifts.flatMap(({ path, live: value }) =>
+    const removed = changes.flatMap(({ path, live: value }) =>
       value === undefined ? [parsePath(path) ?? []] : [],
     );
     const hasBlockingDefaults = !isEmptySet(findBlockingDefaults(live, body, fieldSetOf(removed)));
@@ -121,7 +121,7 @@ async function dryRunEdit(
   // An apply keeps a field that is still live, whether or not the server would add it.
   const isStillLive = defaults.some((each) => storesLiveValues(live, [each]));
   const isAsMade = (isStillLive ? [created] : [applied, created]).some(
-    (result) => !(result instanceof ClusterError) && storesLiveValues(result, drifts),
+    (result) => !(result instanceof ClusterError) && storesLiveValues(result, changes),
   );
   return isAsMade ? undefined : { reason: "rejected" };
 }

@@ -1,4 +1,4 @@
-import { type Declarations, findChild } from "../../core/config/children/declarations.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import {
   haveSameLocation,
   listChangedChildren,
@@ -60,7 +60,7 @@ export class AheadTracker {
       source.held.declarations,
       tipDeclarations,
       target.tip.state,
-      source.pins.isWindowClosed,
+      source.pins.isCalendarClosed,
       rollback && rollbackKeyOf(rollback),
     ];
     if (haveSameItems(this.#last?.key ?? [], [...key, text])) return this.#last?.ahead;
@@ -121,7 +121,7 @@ async function findNewest(
   const kept = findKept(source, given);
   if (kept !== undefined) return { newest: kept, unread: [] };
   // A closed window keeps a child that the tip no longer declares.
-  if (target.tip.state === "valid" && (!source.pins.isWindowClosed || isNewRollback)) {
+  if (target.tip.state === "valid" && (!source.pins.isCalendarClosed || isNewRollback)) {
     return { newest: tipDeclarations, unread: [] };
   }
   const own = (await readFallback(source, isNewRollback && !given.declarations))?.declarations;
@@ -162,14 +162,14 @@ function divide(
     ({ name }) =>
       isOneStep && !inTarget.has(name) && hasWorkedSinceTarget(given.rolloutsOf(name), history),
   );
-  /** A former name would come back only to find its objects taken. */
-  function staysAddedOrRenamed(name: string): boolean {
-    const former = findChild(newest, name) ? undefined : findChild(target, name);
-    return staying.some((each) => each.name === name || (former && haveSameLocation(former, each)));
-  }
-  const pinned = listRelocatedChildren(target, newest).filter(
-    (name) => !movedBefore.includes(name) && !staysAddedOrRenamed(name),
+  // A former name would come back only to find its objects taken.
+  const inNewest = new Set(newest.children.map(({ name }) => name));
+  const renamed = target.children.filter(
+    (former) =>
+      !inNewest.has(former.name) && staying.some((each) => haveSameLocation(former, each)),
   );
+  const following = new Set([...movedBefore, ...[...staying, ...renamed].map(({ name }) => name)]);
+  const pinned = listRelocatedChildren(target, newest).filter((name) => !following.has(name));
   const changed = listChangedChildren(target, newest).filter(
     (name) => !changedBefore.includes(name) && !pinned.includes(name),
   );

@@ -77,12 +77,13 @@ export class ParentRollbackFollower {
     if (request === undefined && !isResumed) return false;
     const answer = request && (await this.#answer(request, stored, isResumed, tip));
     // A comparison may take long enough for the parent to be resumed.
-    if (request?.rollback.since !== this.openRequest?.rollback.since) return false;
+    const key = keyOf(request);
+    if (key !== keyOf(this.openRequest)) return false;
     if (request && this.#mayPostpone(request) && (answer ?? stored) === undefined) {
-      this.#postponed = rollbackKeyOf(request.rollback);
+      this.#postponed = key;
       return false;
     }
-    const mark = request && { answeredRollback: rollbackKeyOf(request.rollback) };
+    const mark = key !== undefined && { answeredRollback: key };
     return state.write((latest) => {
       if (latest.rollback !== text) return {};
       return {
@@ -170,9 +171,10 @@ export class ParentRollbackFollower {
     if (newest === undefined) return undefined;
     const { declarations, desired } = newest.checkout;
     const commit = tip || newest.commit;
-    const canJudge = commit === newest.commit || this.#mayPostpone(request);
+    // A child that looks again later can go by an older revision than its tip.
+    const isNewEnough = commit === newest.commit || this.#mayPostpone(request);
     const isLeaf = (declarations?.children.length ?? 0) === 0;
-    if (canJudge && isLeaf && last.content === loader.digestContent(desired)) return undefined;
+    if (isNewEnough && isLeaf && last.content === loader.digestContent(desired)) return undefined;
     return (await this.#hasChanged(request, commit))
       ? { commit, inputs: newest.inputsId }
       : undefined;
@@ -214,6 +216,10 @@ export class ParentRollbackFollower {
   get #sharesCommit(): boolean {
     return this.#setup.config.parent?.sharesCommit === true;
   }
+}
+
+function keyOf(request: ParentRollback | undefined): string | undefined {
+  return request && rollbackKeyOf(request.rollback);
 }
 
 /** Takes a stack's own rollback as far back as its parent's request, which began at `since`, needs it. */

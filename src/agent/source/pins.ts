@@ -34,7 +34,7 @@ import type { RevisionLoader } from "./revision-loader.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
-import { decideWindow, findClosedWindow } from "./window-hold.ts";
+import { decideWindow, isClosedNow } from "./window-hold.ts";
 
 /** How long to wait before retrying a pinned revision that failed to load. */
 const LOAD_RETRY_MS = 10_000;
@@ -126,9 +126,8 @@ export class Pins {
     return this.#storedRollback;
   }
 
-  /** What the calendar says now, whatever pins the stack. */
-  get isWindowClosed(): boolean {
-    return findClosedWindow(this.#setup, this.#deps.calendar).closedWindow !== undefined;
+  get isCalendarClosed(): boolean {
+    return isClosedNow(this.#setup, this.#deps.calendar);
   }
 
   /** The facts that need no request. */

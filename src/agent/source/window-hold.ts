@@ -244,15 +244,21 @@ export function findClosedWindow(
   return { closedWindow: { opensAt: statusOf(verdict, false).opensAt } };
 }
 
+/** What the calendar says now, whatever pins the stack. */
+export function isClosedNow(
+  setup: Pick<StackSetup, "config" | "ports">,
+  calendar: WindowCalendar,
+): boolean {
+  return findClosedWindow(setup, calendar).closedWindow !== undefined;
+}
+
 /** Returns a function that tells whether the windows, if they are open now, have closed since. */
 export function watchForClosing(
   setup: Pick<StackSetup, "config" | "ports">,
   calendar: WindowCalendar,
 ): () => boolean {
-  function isClosed(): boolean {
-    return findClosedWindow(setup, calendar).closedWindow !== undefined;
-  }
-  return isClosed() ? () => false : isClosed;
+  const wasClosed = isClosedNow(setup, calendar);
+  return () => !wasClosed && isClosedNow(setup, calendar);
 }
 
 function statusOf(

@@ -82,8 +82,7 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     snapshot.desired.manifests.length === 0 &&
     decisions.orphans.every(({ step }) => !step);
   // While queries are open, the context may still have decisions of the previous plan.
-  const withLosses = decisions === UNDECIDED ? [] : context.findPlans(hasLostSources);
-  const lostSources = withLosses.flatMap((each) => each.lostSources ?? []);
+  const lostSources = decisions === UNDECIDED ? [] : listLostSources(context);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
@@ -105,6 +104,10 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     ],
     requeueAtMs: earliest(requeueTimesMs),
   };
+}
+
+function listLostSources(context: PlanContext): NonNullable<ObjectPlan["lostSources"]> {
+  return context.findPlans(hasLostSources).flatMap((each) => each.lostSources ?? []);
 }
 
 function hasLostSources({ lostSources }: ObjectPlan): boolean {

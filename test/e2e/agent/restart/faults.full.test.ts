@@ -297,7 +297,7 @@ async function expectedDigest({ namespace, agentNamespace }: TestStack): Promise
   return contentDigest(keysSecret, await admin().get(db));
 }
 
-/** Pods that a restart for an earlier content has created, and that started after the last change, have read it. */
+/** Whether the template has the digest, or all pods started after the last change and so have read it. */
 async function runsContent(state: TestState, name: string, digest: string): Promise<boolean> {
   const live = await admin().get(addressIn(state.stack.namespace, web(name, 0)));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
