@@ -62,15 +62,19 @@ export function findRestoredChildren(
   return { restoredChildren: declared.flatMap(({ name }) => (states.has(name) ? [] : name)) };
 }
 
-/** The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each. */
+/**
+ * The descendants that changed in the rollouts to undo, with the version changes that the rollback makes in each.
+ * The parent's `versions` lose those of the descendants that stay.
+ */
 export function findChildrenToRollBack(
   parent: StackConfig,
-  { rollback, target, undone }: RollbackDocument,
+  { rollback, target, undone, versions }: RollbackDocument,
   states: ChildStates | undefined,
-): Pick<RollbackDocument, "children"> {
-  if (!declaresChildren(parent)) return {};
-  if (states === undefined || target === undefined) return { children: [] };
+): Pick<RollbackDocument, "children" | "versions"> {
+  if (!declaresChildren(parent)) return { versions };
+  if (states === undefined || target === undefined) return { children: [], versions };
   const followers = new Set([parent.name]);
+  const stayingIds = new Set<string>();
   // Each state comes after that of its parent.
   const children = [...states.values()].flatMap((state) => {
     const { name, live } = state;
@@ -79,7 +83,10 @@ export function findChildrenToRollBack(
     const { rollouts, status } = readStoredState(live);
     const records = parseRollouts(rollouts);
     const undoneRollouts = listUndoneInChild(records, { rollback, target, undone });
-    if (undoneRollouts.length === 0) return [];
+    if (undoneRollouts.length === 0) {
+      for (const { id } of readStatus(status)?.objects ?? []) stayingIds.add(id);
+      return [];
+    }
     // The child was created by an undone rollout. The trigger `found` marks a stack that already
     // existed when its history began.
     const isNew = undoneRollouts.some(({ number, trigger }) => number === 1 && trigger !== "found");
@@ -93,7 +100,7 @@ export function findChildrenToRollBack(
       ...describeActiveHooks(readStatus(status)),
     };
   });
-  return { children };
+  return { children, versions: versions.filter(({ id }) => !stayingIds.has(id)) };
 }
 
 /** The rollout that each of the document's children returns to, and those of the parents in between. */

@@ -7,7 +7,7 @@ import { readRecordedChild } from "../../../../src/core/plan/inventory/child-rec
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
-import { setStateText } from "../../../support/agent/pins.ts";
+import { requestRollback, setStateText } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 function app(name: string, tag: string, after?: string) {
@@ -36,17 +36,22 @@ async function runFamily(settings = {}) {
     agent.commit(changes, message);
     await agent.wait(12_000);
   }
-  function plan() {
+  function plan(options = {}) {
     const { records } = prod.rollouts;
-    const choice = chooseRollback({ stack: "prod", records, reason: "", nowMs: agent.clock.now() });
+    const request = { stack: "prod", records, reason: "", nowMs: agent.clock.now() };
+    const choice = chooseRollback({ ...request, ...options });
     if (choice.kind !== "chosen") throw new Error(choice.kind);
     const states = [...agent.cluster.objects.values()].flatMap((live) => {
       const recorded = readRecordedChild(live);
       return recorded === undefined ? [] : [[recorded.name, { ...recorded, live }] as const];
     });
     const document = describeChoice("prod", choice);
-    const { children = [] } = findChildrenToRollBack(prod.setup.config, document, new Map(states));
-    return { rollback: choice.rollback, versions: children.flatMap(describeVersions).toSorted() };
+    const found = findChildrenToRollBack(prod.setup.config, document, new Map(states));
+    return {
+      rollback: choice.rollback,
+      versions: (found.children ?? []).flatMap(describeVersions).toSorted(),
+      parentVersions: describeVersions(found),
+    };
   }
   return {
     ...agent,
@@ -165,4 +170,14 @@ test("a rollback undoes a child that was resumed after its parent's rollout", as
   expect(agent.plan().versions).toEqual(downgrades);
   await agent.rollBack();
   expect(agent.history()[0]).toEqual(downgrades);
+});
+
+test("the plan names no version of a child that has gone back already", async () => {
+  const agent = await runFamily();
+  await agent.release({ ...app("db", "2.0.9"), ...app("web", "2.0.0") });
+  await agent.release(app("web", "3.0.0"));
+  requestRollback(agent.cluster, "web", agent.clock.now());
+  await agent.wait();
+  expect(agent.tags()).toEqual(["1.0.0", "2.0.9", "2.0.0"]);
+  expect(agent.plan({ comparesContent: false }).parentVersions).toEqual(["db 2.0.9 1.0.0"]);
 });
