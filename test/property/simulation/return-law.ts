@@ -39,6 +39,11 @@ export class ReturnLaw {
     }
   }
 
+  /** The same holds for an object that a rollback has pruned. */
+  noteDelete(object: SimObject): void {
+    this.#lastBuilds.delete(object);
+  }
+
   noteChange(object: SimObject): void {
     const nowMs = this.#clock.now();
     if (isSettled(object)) this.#unsettledSinceMs.delete(object);

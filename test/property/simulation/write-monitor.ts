@@ -107,6 +107,7 @@ export class WriteMonitor {
     request.send();
     this.deletes += 1;
     if (live === undefined) return;
+    this.returns.noteDelete(object);
     this.violations.push(...violations);
     this.incidentChecker?.checkDelete(keyOf(object), object, live, agent);
   }
