@@ -68,7 +68,11 @@ export async function printInstall(
     ingress,
     userPolicy,
   };
-  const missing = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
+  const missing = await findMissingNamespaces(
+    roles.value.namespaces,
+    installation,
+    inspector.cluster,
+  );
   if (!missing.ok) return showValidationErrors(command, missing.problems, commandContext);
   commandContext.stdout(render(command, installation, missing.value));
   const { context } = await inspector.findServerAndContext();
