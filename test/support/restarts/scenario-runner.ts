@@ -119,7 +119,7 @@ function configOf({ isLoopRunning, isWatchingAll, rollAtOnce }: Scenario): reado
 
 async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void> {
   const { isLoopRunning } = run.scenario;
-  if (agentAction === "restart") await run.stack.reconciler.close();
+  if (agentAction === "restart") await stopAgent(run, events);
   else if (isLoopRunning) run.stack.start();
   await changeDigestKeys(run, agentAction);
   const before = run.state;
@@ -138,6 +138,16 @@ async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void>
     config: configOf(scenario),
   });
   if (isLoopRunning) run.stack.start();
+}
+
+/**
+ * Kills the agent, or stops it normally before an edit of metadata, which must then restart nothing. The API server
+ * dates such an edit like a write of the data, so it would restart the pods that a killed agent had not yet stored.
+ */
+async function stopAgent({ stack }: Run, events: readonly ScenarioEvent[]): Promise<void> {
+  const editsMetadata = events.some(({ what }) => what === "metadata" || what === "label");
+  if (editsMetadata) await stack.reconciler.recorder.flush();
+  await stack.reconciler.close();
 }
 
 /** Runs passes until the watches have caught up and nothing is left to do. */
