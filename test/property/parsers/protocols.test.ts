@@ -144,6 +144,13 @@ function openSshKey(type: string, ...fields: readonly Uint8Array[]): string {
   return `openssh-key-v1\0${Buffer.concat(parts).toString("latin1")}`;
 }
 
+/** The public key and the private part. Node rejects a public key that does not match its seed. */
+function ed25519Fields(): readonly Buffer[] {
+  const { x = "", d = "" } = generateKeyPairSync("ed25519").privateKey.export({ format: "jwk" });
+  const publicKey = Buffer.from(x, "base64url");
+  return [publicKey, Buffer.concat([Buffer.from(d, "base64url"), publicKey])];
+}
+
 describeParser<{ readonly kind: string }>("an OpenSSH private key", {
   parse: fromBytes((bytes) =>
     parsePrivateKey(
@@ -152,7 +159,7 @@ describeParser<{ readonly kind: string }>("an OpenSSH private key", {
   ),
   isRejection: ({ kind }) => kind !== "key",
   samples: [
-    openSshKey("ssh-ed25519", Buffer.alloc(32, 1), Buffer.alloc(64, 2)),
+    openSshKey("ssh-ed25519", ...ed25519Fields()),
     // A tiny RSA key: n, e, d, the inverse of q modulo p, p and q.
     openSshKey("ssh-rsa", ...[143, 7, 103, 6, 11, 13].map((number) => Buffer.of(number))),
   ],
