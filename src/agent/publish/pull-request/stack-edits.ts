@@ -8,7 +8,7 @@ import {
   withoutValues,
 } from "../../../core/drift/proposals/candidates.ts";
 import type { ProposalCandidate, ProposedDrift } from "../../../core/drift/proposals/proposal.ts";
-import { WITHHELD } from "../../../core/model/base/credential-names.ts";
+import { SECRET_MASK } from "../../../core/model/base/credential-names.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { PlannedDrift } from "../../../core/plan/model/plan.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
@@ -72,7 +72,7 @@ function findWithholdReason(
   drift: ProposedDrift,
 ): UnadoptedReason | undefined {
   // A proposal is masked when it is stored, and the mask must not be committed after a restart.
-  if (JSON.stringify([drift.path, drift.live]).includes(WITHHELD)) return "credential";
+  if (JSON.stringify([drift.path, drift.live]).includes(SECRET_MASK)) return "credential";
   const reason = source.privateValues.findPrivateReason(drift);
   return reason ?? (setup.config.reports.values ? undefined : "values-off");
 }

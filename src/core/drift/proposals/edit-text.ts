@@ -1,4 +1,4 @@
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { countText, listText } from "../../model/base/text.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
 import { explainUnadopted } from "../../report/messages/adoption.ts";
@@ -66,7 +66,7 @@ export function renderEditDiff(drifts: readonly ProposedDrift[]): readonly strin
 
 function withPlaceholders(drift: ProposedDrift): ProposedDrift {
   if (drift.withheld === undefined) return drift;
-  const text = ["secret", "credential"].includes(drift.withheld) ? WITHHELD : HIDDEN;
+  const text = ["secret", "credential"].includes(drift.withheld) ? SECRET_MASK : HIDDEN;
   return {
     ...drift,
     desired: drift.class === "added" ? undefined : text,

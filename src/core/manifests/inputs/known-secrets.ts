@@ -1,4 +1,4 @@
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
@@ -89,7 +89,9 @@ export class KnownSecrets {
         (masked, value) =>
           masked.replaceAll(value, (_, at: number) => {
             const adjacentCharacters = masked.charAt(at - 1) + masked.charAt(at + value.length);
-            return /[\w/-]/.test(adjacentCharacters) && /^[a-z-]+$/.test(value) ? value : WITHHELD;
+            return /[\w/-]/.test(adjacentCharacters) && /^[a-z-]+$/.test(value)
+              ? value
+              : SECRET_MASK;
           }),
         text,
       );

@@ -1,4 +1,4 @@
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { once } from "../../model/base/memoize.ts";
 import { KnownCredentials } from "../../model/masking/known-credentials.ts";
@@ -108,7 +108,7 @@ export class SecretValues {
 
   /** Masks a live value into which a secret was pasted. */
   maskPasted(live: Json | undefined, desired: Json | undefined): Json | undefined {
-    return this.isPasted(live, desired) ? WITHHELD : live;
+    return this.isPasted(live, desired) ? SECRET_MASK : live;
   }
 
   /**
@@ -129,16 +129,20 @@ export class SecretValues {
   ): Entry {
     const { live, desired } = shownValues(entry);
     if (!this.isPasted(live, desired)) return entry;
-    return { ...withoutDiff(entry), path: maskSetItem(entry.path), live: redactStored(WITHHELD) };
+    return {
+      ...withoutDiff(entry),
+      path: maskSetItem(entry.path),
+      live: redactStored(SECRET_MASK),
+    };
   }
 
   /** Masks the secrets of all stacks in a live text. */
   maskValue(text: string): string {
     const secrets = this.#findProcessSecrets(text).toSorted((a, b) => b.length - a.length);
     // A secret that was found in an encoded or wrapped text cannot be replaced in it.
-    if (secrets.some((secret) => !text.includes(secret))) return WITHHELD;
+    if (secrets.some((secret) => !text.includes(secret))) return SECRET_MASK;
     return this.mask(
-      secrets.reduce((partlyMasked, secret) => partlyMasked.replaceAll(secret, WITHHELD), text),
+      secrets.reduce((partlyMasked, secret) => partlyMasked.replaceAll(secret, SECRET_MASK), text),
     );
   }
 
@@ -154,7 +158,7 @@ export class SecretValues {
     let hiddenUntil = 0;
     for (let index = 0; index < text.length; index += 1) {
       const length = this.#fragments().matchLengthAt(text, index);
-      if (index >= hiddenUntil) masked += length > 0 ? WITHHELD : text.charAt(index);
+      if (index >= hiddenUntil) masked += length > 0 ? SECRET_MASK : text.charAt(index);
       hiddenUntil = Math.max(hiddenUntil, index + length);
     }
     return masked;

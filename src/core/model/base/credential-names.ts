@@ -1,5 +1,5 @@
-/** Shown in place of a value that is withheld. */
-export const WITHHELD = "(secret)";
+/** Shown in place of a value that is recognized as a secret. */
+export const SECRET_MASK = "(secret)";
 
 /**
  * Words that indicate a credential anywhere in a name. Those of the first group also match as a
@@ -113,7 +113,7 @@ export function maskNamedValues(text: string, prefixPattern: RegExp): string {
     const value = VALUE.exec(text)?.[0] ?? "";
     if (isSafeToShow(value)) continue;
     const quote = /^(?:\\?"|')/.exec(value)?.[0] ?? "";
-    masked += `${text.slice(end, start)}${quote}${WITHHELD}${quote}`;
+    masked += `${text.slice(end, start)}${quote}${SECRET_MASK}${quote}`;
     end = start + value.length;
   }
   return masked + text.slice(end);

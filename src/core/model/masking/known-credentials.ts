@@ -1,4 +1,4 @@
-import { WITHHELD } from "../base/credential-names.ts";
+import { SECRET_MASK } from "../base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../base/encoding.ts";
 import { pointerOf } from "../object/pointer.ts";
 
@@ -96,7 +96,7 @@ export class KnownCredentials {
       for (const form of this.#formsAt(text, start) ?? []) {
         const length = maskedLengthAt(text, start, form);
         if (length === 0) continue;
-        if (start >= hiddenUntil) masked += text.slice(hiddenUntil, start) + WITHHELD;
+        if (start >= hiddenUntil) masked += text.slice(hiddenUntil, start) + SECRET_MASK;
         hiddenUntil = Math.max(hiddenUntil, start + length);
       }
     }

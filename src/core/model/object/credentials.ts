@@ -4,7 +4,7 @@ import {
   isSafeToShow,
   isSettingName,
   maskNamedValues,
-  WITHHELD,
+  SECRET_MASK,
 } from "../base/credential-names.ts";
 import { maskCredentials } from "../base/masking.ts";
 import {
@@ -92,7 +92,7 @@ function scopeOfField(scope: Scope, name: string, pairName: string | undefined):
 function maskInScope(scope: Scope, value: Json, depth: number): Json {
   if (value === null || typeof value === "boolean") return value;
   if (typeof value !== "object") {
-    if (masksScalars(scope) && !isSafeToShow(String(value))) return WITHHELD;
+    if (masksScalars(scope) && !isSafeToShow(String(value))) return SECRET_MASK;
     return typeof value === "string" ? maskString(value, depth) : value;
   }
   if (depth >= DEPTH_MAX) return "(too deep to show)";
@@ -195,14 +195,14 @@ export function maskLines(text: string): string {
 
 function maskDirective(line: string): string {
   const [, head = "", name = "", value = ""] = DIRECTIVE.exec(line) ?? [];
-  return isCredentialName(name) && !isSafeToShow(value) ? head + WITHHELD : line;
+  return isCredentialName(name) && !isSafeToShow(value) ? head + SECRET_MASK : line;
 }
 
 function maskLineRemainder(scope: Scope, text: string): string {
-  if (masksScalars(scope)) return isSafeToShow(text) ? text : WITHHELD;
+  if (masksScalars(scope)) return isSafeToShow(text) ? text : SECRET_MASK;
   return maskNamedValues(text, INLINE_ASSIGNMENT).replaceAll(
     XML_ELEMENT,
     (whole, tag: string, name: string, value: string) =>
-      isCredentialName(name) && !isSafeToShow(value) ? tag + WITHHELD : whole,
+      isCredentialName(name) && !isSafeToShow(value) ? tag + SECRET_MASK : whole,
   );
 }

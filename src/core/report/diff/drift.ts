@@ -1,4 +1,4 @@
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { isJsonEqual, type Json } from "../../model/object/json.ts";
 import type { DriftStatus } from "../documents/status-document.ts";
 import { diffLines } from "./lines.ts";
@@ -13,7 +13,7 @@ export function driftLines({ desired, live, diff }: DriftStatus): readonly strin
 
 /** Compares two masked values. `null` is an absent one. */
 export function differingLines(desired: Json, live: Json): readonly string[] {
-  if (isJsonEqual(desired, live) || live === WITHHELD) {
+  if (isJsonEqual(desired, live) || live === SECRET_MASK) {
     // The first lines of a long value would say nothing about the change.
     if (JSON.stringify(desired).length > HEAD_LENGTH) return ["    (the difference is masked)"];
   }

@@ -3,7 +3,7 @@ import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.t
 import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
 import { formatPath, type PathElement } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import {
@@ -75,7 +75,7 @@ export function diffFields(
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
     const displayPath = options.isSensitive
-      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${WITHHELD}]`)
+      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
       : maskedPath;
     return {
       path: redactPath(options.mask?.(displayPath) ?? displayPath),
@@ -158,8 +158,8 @@ function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOpt
   if (!isHidden) return maskValue(path, mask === undefined ? value : mapStrings(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys
-    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), WITHHELD]))
-    : WITHHELD;
+    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET_MASK]))
+    : SECRET_MASK;
 }
 
 /** Maps the texts of a path element. A formatted path escapes them, so a secret would not match. */

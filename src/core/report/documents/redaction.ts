@@ -1,4 +1,4 @@
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
 import { maskCredentials, maskedName } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters } from "../../model/base/text.ts";
@@ -52,7 +52,7 @@ interface ValueLocation {
 export function maskSecrets(location: ValueLocation, value: Json): Json {
   const isSecret = location.id.kind === "Secret" && location.id.group === "";
   // The replica count is not hidden, because every rollout reveals it anyway.
-  if (location.isSensitive === true && location.path !== "/spec/replicas") return WITHHELD;
+  if (location.isSensitive === true && location.path !== "/spec/replicas") return SECRET_MASK;
   const result = isSecret ? redactSecret(escapedSegments(location.path), value) : value;
   return maskLeaves(maskValue(location.path, result), 0);
 }
@@ -82,12 +82,12 @@ function redactSecret(path: readonly string[], value: Json): Json {
   const [field, subfield] = path;
   if (field === undefined) return redactSecretFields(path, value);
   if (NON_SECRET_FIELDS.has(field)) return value;
-  if (field !== "metadata" || subfield === "annotations") return WITHHELD;
+  if (field !== "metadata" || subfield === "annotations") return SECRET_MASK;
   return subfield === undefined ? redactSecretFields(path, value) : value;
 }
 
 function redactSecretFields(path: readonly string[], value: Json): Json {
-  if (!isJsonObject(value)) return WITHHELD;
+  if (!isJsonObject(value)) return SECRET_MASK;
   return Object.fromEntries(
     Object.entries(value).map(([key, fieldValue]) => [
       key,
@@ -139,7 +139,7 @@ function maskSegment(segment: string): string {
 
 /** Masks the value that identifies the first set item in a path. */
 export function maskSetItem(pointer: string): string {
-  return pointer.replace(/\/\[=[^/]*/, `/[="${WITHHELD}"]`);
+  return pointer.replace(/\/\[=[^/]*/, `/[="${SECRET_MASK}"]`);
 }
 
 interface DriftValues {

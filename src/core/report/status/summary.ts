@@ -1,7 +1,7 @@
 import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
-import { WITHHELD } from "../../model/base/credential-names.ts";
+import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { withMissingRule } from "../../model/base/denial.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
@@ -387,7 +387,7 @@ function driftsOf(
 function maskPastedSecret(planned: PlannedDrift, { secrets }: PassSummaryInput): PlannedDrift {
   const { drift } = planned;
   if (secrets?.isPasted(drift.live, drift.desired) !== true) return planned;
-  return { ...planned, drift: { ...drift, path: maskSetItem(drift.path), live: WITHHELD } };
+  return { ...planned, drift: { ...drift, path: maskSetItem(drift.path), live: SECRET_MASK } };
 }
 
 function proposalCandidatesOf(plan: ObjectPlan, pass: PassSummaryInput): readonly PlannedDrift[] {
