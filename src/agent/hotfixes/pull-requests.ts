@@ -114,7 +114,7 @@ export class HotfixPullRequests {
       entry.publisher.close(explainClose(record, setup.ports.clock.now()));
     } else if (edits.length > 0) {
       entry.goal = "propose";
-      const candidates = toCandidates(this.#deps, edits).map(({ drift }) => ({
+      const candidates = toCandidates(this.#deps.disclosure, edits).map(({ drift }) => ({
         drift,
         action: "open" as const,
       }));

@@ -96,7 +96,7 @@ export class ObjectInspector {
 
 /** Without Git's manifest it is unknown which live values are secret, so neither is shown. */
 function readManifests(
-  { source, setup }: Reconciler,
+  { disclosure, source, setup }: Reconciler,
   key: string,
   live: JsonObject | undefined,
 ): ManifestTexts {
@@ -113,7 +113,8 @@ function readManifests(
     return isFromGit ? text : source.inputs.secrets.maskValue(text);
   }
   function mask(object: JsonObject): JsonObject {
-    return maskManifest(object, { ...options, maskOld: maskPasted });
+    const fromGit = { rule: disclosure.rule, before: undefined, after: wanted };
+    return maskManifest(object, { ...options, maskOld: maskPasted, live: fromGit });
   }
   function print(masked: Json | undefined): string {
     const style = { lineWidth: 0, aliasDuplicateObjects: false, sortMapEntries: true };

@@ -123,7 +123,8 @@ async function describePreview(
   if (planned === undefined || !isRefReadable) {
     return { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
   }
-  return hasDiffs ? addDiffs(status, planned, stack.setup, stack.source.inputs.secrets) : status;
+  const values = { rule: stack.disclosure.rule, secrets: stack.source.inputs.secrets };
+  return hasDiffs ? addDiffs(status, planned, stack.setup, values) : status;
 }
 
 const PREVIEW_PASSES_MAX = 3;

@@ -1,5 +1,6 @@
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -17,6 +18,7 @@ export interface PublisherContext {
     SourceTracker,
     "tip" | "tipRevision" | "desired" | "target" | "inputs" | "privateValues"
   >;
+  readonly disclosure: StackDisclosure;
   readonly state: Pick<StateStore, "write">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly errors: StackErrors;

@@ -129,7 +129,7 @@ export class HistoryPublisher {
   async #hidePrivateValues(records: readonly RolloutRecord[]): Promise<readonly RolloutRecord[]> {
     const { setup, source } = this.#context;
     const { inputs } = source;
-    if (!setup.config.reports.values) return records.map((each) => hideInRollout(each));
+    if (setup.config.reports.values === false) return records.map((each) => hideInRollout(each));
     const hasVariables = setup.config.substitute !== undefined;
     const values = [
       inputs.activeOptions,

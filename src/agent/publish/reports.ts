@@ -5,6 +5,7 @@ import { parseJson } from "../../core/model/object/json.ts";
 import type { DriftReport } from "../../core/report/documents/drift-report.ts";
 import { redactEntry } from "../../core/report/documents/redaction.ts";
 import type { DriftStatus } from "../../core/report/documents/status-document.ts";
+import { withholdInEntry } from "../../core/report/entries/drift.ts";
 import { parseReport } from "../../core/report/json-report.ts";
 import { removedReportMessage } from "../../core/report/messages/report-commits.ts";
 import { planReport, type ReportDecision, reportPaths } from "../../core/report/plan.ts";
@@ -37,7 +38,7 @@ const EMPTY_GRAPH: Graph = {
   warnings: [],
 };
 
-type Context = Pick<PublisherContext, "currentStatus"> & HistoryContext;
+type Context = Pick<PublisherContext, "currentStatus" | "disclosure"> & HistoryContext;
 
 /**
  * Commits drift reports to the report branch, one at a time, and runs the publisher of the rollout
@@ -227,8 +228,11 @@ export class ReportPublisher {
     }
     const { json, markdown } = reportPaths(this.#location);
     this.#files = await this.#context.setup.ports.reportBranch.readFiles([json, markdown]);
+    const { rule } = this.#context.disclosure;
     const stored = parseReport(parseJson(this.#files.get(json) ?? ""));
-    const report = stored && mapEntries(stored, (each) => this.#maskDrift(redactEntry(each)));
+    const report =
+      stored &&
+      mapEntries(stored, (each) => this.#maskDrift(withholdInEntry(redactEntry(each), rule)));
     this.#setBranchReport(report);
   }
 
@@ -239,8 +243,11 @@ export class ReportPublisher {
   }
 
   #maskQueue(): void {
+    const { rule } = this.#context.disclosure;
     const [ended = [], present] = [this.#queue.ended, this.#queue.present].map((drifts) =>
-      drifts?.map((each) => this.#maskDrift(each)),
+      drifts?.map((each) =>
+        this.#maskDrift(this.#mustMaskRestoredQueue ? withholdInEntry(each, rule) : each),
+      ),
     );
     this.#queue = { ...this.#queue, ended, present };
     this.#mustMaskRestoredQueue = false;
@@ -250,7 +257,9 @@ export class ReportPublisher {
     const { setup, source } = this.#context;
     // Masked before the report is planned, so that the entry equals its copy on the branch.
     return setup.mask.apply(
-      setup.config.reports.values ? source.privateValues.hideInDrift(drift) : hideValues(drift),
+      setup.config.reports.values === false
+        ? hideValues(drift)
+        : source.privateValues.hideInDrift(drift),
     );
   }
 
@@ -295,9 +304,10 @@ export class ReportPublisher {
       nowMs: setup.ports.clock.now(),
       lastCommitAtMs: this.#lastCommitAtMs,
       everyMs: isUrgent ? 0 : setup.config.reports.everyMs,
-      status: setup.config.reports.values
-        ? source.privateValues.hideInBlockers(status)
-        : this.#hideBlockerDetails(status),
+      status:
+        setup.config.reports.values === false
+          ? this.#hideBlockerDetails(status)
+          : source.privateValues.hideInBlockers(status),
       graph: source.desired?.graph ?? EMPTY_GRAPH,
     });
   }

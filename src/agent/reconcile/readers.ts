@@ -94,6 +94,10 @@ export class RolloutReaders {
     planned: PlannedPass,
     secrets: { collectBeforeRevert(planned: PlannedPass): Promise<ReadonlySet<PlannedDrift>> },
   ): Promise<void> {
+    await this.#deps.disclosure.keeper.keep(
+      planned.plan.active.flatMap(({ drifts }) => drifts),
+      this.pullRequests.restoredEdits,
+    );
     if (!this.pullRequests.isEnabled || !this.#deps.state.allowsWrites) return;
     const drifts = planned.plan.active
       .filter(({ step, hookPause }) => step !== undefined && hookPause !== "drifted")

@@ -1,3 +1,4 @@
+import { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
@@ -12,6 +13,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";
 import { type Execution, Executor } from "../apply/executor.ts";
 import { ClusterCache } from "../cache/cluster-cache.ts";
+import { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import { type EnvironmentSet, openEnvironments } from "../environments/set.ts";
 import { HotfixTracker } from "../hotfixes/tracker.ts";
 import { StackErrors } from "../runtime/errors.ts";
@@ -78,6 +80,7 @@ export class Reconciler {
   readonly state: InheritingStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
+  readonly disclosure: StackDisclosure;
   readonly otherStacks: OtherStacks;
   readonly planning: PlannerState;
   readonly executor: Executor;
@@ -107,13 +110,14 @@ export class Reconciler {
     this.requests = new SlowRequests(setup, queue, this.watchdog);
     this.projectHold = new ProjectHold(setup, registry.children.projects);
     this.state = new InheritingStateStore(setup, registry, () => this.relist(), this.projectHold);
+    const quotes = new WithheldQuotes();
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
       errors: this.errors,
       queue,
       calendar: registry.calendar,
-      secrets: registry.secrets.sharedWith(setup),
+      secrets: { ...registry.secrets.sharedWith(setup), quotes },
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
@@ -124,7 +128,9 @@ export class Reconciler {
     );
     const { cache, errors, otherStacks, projectHold, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
-    const base = { setup, registry, queue, requests, errors, currentStatus };
+    const disclosure = new StackDisclosure({ setup, source, cache, state, quotes });
+    this.disclosure = disclosure;
+    const base = { setup, registry, queue, requests, errors, currentStatus, disclosure };
     const announcer = new Announcer(setup, this);
     const deps = { ...base, announcer, cache, otherStacks, projectHold, source, state };
     this.#dependencies = new StackDependencies(deps);
@@ -484,6 +490,7 @@ export class Reconciler {
     const { isPreview, mayWrite, stacks } = run;
     const { errors, executor, hotfixes, planning, readers } = this;
     if (mayWrite) await readers.beforeWrites(planned, this.#secretCollector);
+    this.disclosure.withholdQuotes(planned.plan);
     const rawExecution = await executor.execute(
       planned.plan,
       { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
@@ -577,9 +584,11 @@ export class Reconciler {
       ...this.readers.requeueTimesMs,
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
-      ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
-        (atMs) => atMs > (passStartMs ?? nowMs),
-      ),
+      ...[
+        ...this.planning.retryTimesMs,
+        this.rollouts.retryAtMs,
+        this.disclosure.keeper.requeueAtMs ?? 0,
+      ].filter((atMs) => atMs > (passStartMs ?? nowMs)),
     ]);
   }
 }

@@ -14,7 +14,7 @@ import { isOutdatedHold } from "../../core/release/promotion/obstacles.ts";
 import { describeStalls, isNeedlessRollback } from "../../core/release/response/advice.ts";
 import { parseActions } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { describeFights } from "../../core/report/entries/drift.ts";
+import { describeFights, withholdInEntry } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
 import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
@@ -29,6 +29,7 @@ import { assess, type StackVerdict, withVerdict } from "../../core/report/verdic
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
+import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { HotfixTracker } from "../hotfixes/tracker.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
@@ -44,6 +45,7 @@ interface Deps {
   readonly setup: StackSetup;
   readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
+  readonly disclosure: StackDisclosure;
   readonly projectHold: { readonly mayBeWidened: boolean };
   readonly state: Pick<
     InheritingStateStore,
@@ -198,10 +200,11 @@ export class StatusTracker {
     this.#own = withVerdict({ ...storedFields, writes: 0, refusals: [], problems: [] }, false);
   }
 
-  /** Masks the known secrets in the drift that was restored. */
+  /** Judges and masks the values of the drift that was restored. */
   maskDrift(): void {
     const { secrets } = this.#deps.source.inputs;
-    const drift = this.#own.drift.map((each) => secrets.maskEntry(each));
+    const { rule } = this.#deps.disclosure;
+    const drift = this.#own.drift.map((each) => withholdInEntry(secrets.maskEntry(each), rule));
     this.#own = reuseIfEqual(this.#own, { ...this.#own, drift });
   }
 
@@ -255,7 +258,7 @@ export class StatusTracker {
     execution: Execution,
     isPreview: boolean,
   ): Omit<PassSummary, "status"> {
-    const { cache, errors, planning, readers, rollouts, setup, source } = this.#deps;
+    const { cache, disclosure, errors, planning, readers, rollouts, setup, source } = this.#deps;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastComparedAt = timeText(nowMs);
@@ -271,6 +274,8 @@ export class StatusTracker {
       // A preview shows what would be done, not what was reverted earlier.
       previous: isPreview ? { ...this.#own, drift: [] } : this.#own,
       secrets: source.inputs.secrets,
+      rule: disclosure.rule,
+      editOf: (drift) => disclosure.keeper.idOf(drift),
       tip: source.tip,
       problems: this.#problems,
       warnings: [
@@ -284,6 +289,7 @@ export class StatusTracker {
         ...orphanWarnings,
         ...cache.findWarnings(),
         ...errors.listWarnings(),
+        ...disclosure.keeper.warnings,
       ],
       leftOut: source.active?.skippedInputs ?? [],
       suspension: this.#suspension(isPreview),

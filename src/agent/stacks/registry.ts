@@ -18,6 +18,7 @@ import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
 import type { RunningStack } from "../children/running-stack.ts";
+import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
@@ -37,6 +38,7 @@ export interface RegisteredStack extends RunningStack {
     Pick<SourceTracker, "problems" | "inputs" | "loader" | "chart" | "desired" | "privateValues">;
   readonly cache: RunningStack["cache"] &
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
+  readonly disclosure: StackDisclosure;
   readonly requests: Pick<SlowRequests, "hasLoopStopped">;
   readonly readers: RunningStack["readers"] & {
     readonly pullRequests: { readonly exchange: { onPassEnded(): void } };

@@ -1,4 +1,5 @@
 import { parseDuration } from "../../core/config/values/duration.ts";
+import { stackOfEditId } from "../../core/drift/disclosure/edit-id.ts";
 import { type CommandLine, STACK_NAME } from "./command-line.ts";
 import { readInstallChoices } from "./platform-options.ts";
 import {
@@ -216,8 +217,12 @@ export const COMMANDS = {
       "[ids...]",
       "limit to these objects, such as Deployment.apps/shop/web, or to one stack",
     ],
-    stackOf: stackAmongIds,
+    stackOf: (line) => stackOfEditId(line.text("edit") ?? "") ?? stackAmongIds(line),
     options: [
+      [
+        "--edit <id>",
+        "adopt a withheld edit that a report or pull request names, also after its revert",
+      ],
       [
         "--folder <folder>",
         "the root of the working tree (default: the local source, or the current folder)",
@@ -228,6 +233,7 @@ export const COMMANDS = {
     read: (line) => ({
       /** Object ids as typed. Empty selects all objects. */
       ids: stackAmongIds(line) === undefined ? line.args : [],
+      edit: line.text("edit"),
       folder: line.text("folder"),
       isDryRun: line.has("dryRun"),
       includesRights: line.has("includeRights"),

@@ -1,10 +1,12 @@
 import { adoptEdits } from "../../agent/adopt/edits.ts";
 import { adoptRenderedDrift } from "../../agent/adopt/rendered-adoption.ts";
 import { findUndoneCommits } from "../../agent/adopt/undone-commits.ts";
+import { readWithheldEdits } from "../../agent/disclosure/edit-secret.ts";
 import { type AdoptableDrifts, findAdoptableDrifts } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { Adoption } from "../../core/drift/adopt/adoption.ts";
+import type { AdoptableDrift, Adoption } from "../../core/drift/adopt/adoption.ts";
 import type { LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
+import { stackOfEditId } from "../../core/drift/disclosure/edit-id.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import { groupIntoEdits } from "../../core/drift/edits.ts";
 import { isPartOfEdit } from "../../core/drift/proposals/candidates.ts";
@@ -30,7 +32,7 @@ import { type Line, paintSections } from "../terminal/line.ts";
 
 /**
  * `adopt`: copies drift from the cluster into the files of a working tree. It writes nothing to the
- * cluster, and commits nothing.
+ * cluster, and commits nothing. With `--edit`, the values come from the agent's Secret instead.
  *
  * @returns the exit code.
  */
@@ -39,9 +41,11 @@ export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<num
   // The working tree does not have the files of a child from another repository or ref.
   const topmost = invocation.topmost.loaded.stacks;
   const inWorkTree = invocation.select(
-    loaded.stacks.filter((each) => topmost.some((top) => followSameRef(top, each))),
+    command.edit === undefined
+      ? loaded.stacks.filter((each) => topmost.some((top) => followSameRef(top, each)))
+      : topmost,
   );
-  const problems = findIdProblems(command.ids);
+  const problems = [...findIdProblems(command.ids), ...findEditProblems(command)];
   if (problems.length > 0) return invocation.reject(problems);
   const workTree = await context.openWorkTree(inWorkTree.loaded.stacks, command.folder);
   if (!workTree.ok) return invocation.reject(workTree.problems);
@@ -51,10 +55,13 @@ export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<num
     );
     const adoptions: StackAdoption[] = [];
     for (const each of driftsByStack) {
-      adoptions.push(await adoptInStack(each, command, workTree.value));
+      const edits = await selectEdits(each, command);
+      if (edits === undefined) return undefined;
+      adoptions.push(await adoptInStack({ ...each, edits }, command, workTree.value));
     }
     return adoptions;
   });
+  if (stacks === undefined) return invocation.reject([UNKNOWN_EDIT]);
   const document: AdoptionDocument = {
     dryRun: command.isDryRun,
     folder: workTree.value.folder,
@@ -80,27 +87,71 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
     .map((id) => ({ where: `adopt ${id}`, what: "invalid object ID", expected }));
 }
 
+function findEditProblems({ edit, ids }: CommandOf<"adopt">): readonly Problem[] {
+  if (edit === undefined) return [];
+  if (stackOfEditId(edit) === undefined) {
+    return [
+      {
+        where: "--edit",
+        what: "is not the ID of an edit",
+        expected: "an ID such as shop-3f9a2c1b",
+      },
+    ];
+  }
+  return ids.length === 0
+    ? []
+    : [{ where: "--edit", what: "cannot be combined with objects", expected: "only one of them" }];
+}
+
+const UNKNOWN_EDIT: Problem = {
+  where: "--edit",
+  what: "the agent has no such edit; it keeps one until reports.offer has passed since the revert",
+  expected: "an ID from a recent report of this cluster",
+};
+
+type Edits = readonly (readonly AdoptableDrift[])[];
+
+/** @returns `undefined` if the agent does not have the requested edit. @throws {ClusterError} */
+async function selectEdits(
+  { drifts, stack }: AdoptableDrifts & { readonly stack: Reconciler },
+  { edit, ids }: CommandOf<"adopt">,
+): Promise<Edits | undefined> {
+  if (edit !== undefined) {
+    const kept = (await readWithheldEdits(stack.setup)).find(({ id }) => id === edit);
+    return kept && [kept.drifts.map((drift) => ({ ...drift, isRequested: true }))];
+  }
+  const selected = drifts.filter(({ id }) => matchesIds(id, ids));
+  // Lockstep's own labels are listed, but keep no edit out of Git.
+  const others = selected.flatMap((each) => (isPartOfEdit(each) ? [] : [[each]]));
+  return [...groupIntoEdits(selected.filter(isPartOfEdit)), ...others];
+}
+
 async function adoptInStack(
-  { stack, status, manifests, drifts }: AdoptableDrifts & { readonly stack: Reconciler },
-  { ids, isDryRun, includesRights }: CommandOf<"adopt">,
+  {
+    stack,
+    status,
+    manifests,
+    edits,
+  }: AdoptableDrifts & { readonly stack: Reconciler; readonly edits: Edits },
+  { isDryRun, includesRights }: CommandOf<"adopt">,
   workTree: WorkTreePort,
 ): Promise<StackAdoption> {
-  const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
   const { setup, source, rollouts } = stack;
-  const edits = groupIntoEdits(selectedDrifts.filter(isPartOfEdit));
   const adoption = await adoptEdits({
     setup,
     manifests,
     edges: source.desired?.graph.edges ?? [],
-    // Lockstep's own labels are listed, but keep no edit out of Git.
-    edits: [...edits, ...selectedDrifts.flatMap((each) => (isPartOfEdit(each) ? [] : [[each]]))],
+    edits,
     includesRights,
     findExclusion: (drift) => source.privateValues.findPrivateReason(drift),
     readFile: async (path) => workTree.read(path),
     adoptBuilt: async (built) => adoptInRenderedObjects(stack, built, workTree),
   });
   const past = { status, rollouts: rollouts.records, earlierManifests: source.earlierManifests };
-  const undoneCommits = await findUndoneCommits(edits, past);
+  const undoneCommits = await findUndoneCommits(
+    edits.filter((each) => each.every(isPartOfEdit)),
+    past,
+  );
   const files = await readFiles(new Set(adoption.files.keys()), workTree);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await workTree.write(path, text);
@@ -114,9 +165,9 @@ async function adoptInStack(
  */
 async function adoptInRenderedObjects(
   { setup, source: { inputs } }: Reconciler,
-  drifts: readonly LocatedDrift<Drift>[],
+  drifts: readonly LocatedDrift<AdoptableDrift>[],
   workTree: WorkTreePort,
-): Promise<Partial<Adoption<Drift>>> {
+): Promise<Partial<Adoption<AdoptableDrift>>> {
   const source = workTree.openSource(setup.config.source.path);
   try {
     return await adoptRenderedDrift({
@@ -168,6 +219,9 @@ function exitCodeOf({ stacks }: AdoptionDocument): number {
   return isIncomplete ? EXIT_CODES.notInSync : EXIT_CODES.success;
 }
 
+const CREDENTIAL_WARNING =
+  "this looks like a credential; if it is one, move it into a Secret before you commit";
+
 /**
  * Lists the edit for each drift, or why there is none. With `--dry-run` it also prints the diffs.
  */
@@ -183,13 +237,17 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
         "good",
       ),
     ),
-    ...stack.refused.map(({ id, path, message, where }) =>
+    ...stack.edited.flatMap(({ credential, where }) =>
+      credential ? [findingLine("warning", `${where}: ${CREDENTIAL_WARNING}`, "bad")] : [],
+    ),
+    ...stack.refused.flatMap(({ id, path, message, where, value }): readonly Line[] => [
       findingLine(
         "not adopted",
         `${id} ${path}: ${message}${where === "" ? "" : ` (${where})`}`,
         "wait",
       ),
-    ),
+      ...(value === undefined ? [] : [[`    the value was ${value}`]]),
+    ]),
     ...uniqueBy([...stack.edited, ...stack.refused], ({ id, undoes }) => `${id} ${undoes}`).flatMap(
       ({ id, undoes }) =>
         undoes ? [findingLine("note", `${id}: ${explainUndo(undoes)}`, "wait")] : [],

@@ -11,7 +11,7 @@ import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import type { Invocation } from "../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
-import { driftAgeSuffix, longChangeLines } from "../status/descriptions.ts";
+import { driftAgeSuffix, driftDetailLines } from "../status/descriptions.ts";
 import { overflowNotice } from "../status/findings.ts";
 import { statusAgeText } from "../status/report.ts";
 import { listErrors } from "../status/summary.ts";
@@ -90,7 +90,7 @@ function listDifferences(stack: StackDifferences, nowMs: number): readonly Line[
     ...(pastDifferences.length === 0 ? [] : [["  previously reverted"] as Line]),
     ...pastDifferences
       .slice(0, PAST_DIFFERENCES_MAX)
-      .flatMap((each) => [[`    ${describeDifference(each, nowMs)}`], ...longChangeLines(each)]),
+      .flatMap((each) => [[`    ${describeDifference(each, nowMs)}`], ...driftDetailLines(each)]),
     ...overflowNotice(pastDifferences.length - PAST_DIFFERENCES_MAX).map((text) => [`    ${text}`]),
   ];
 }
@@ -128,7 +128,7 @@ function listDifference(each: Difference, nowMs: number): readonly Line[] {
       { text: "  drift", tone: each.open ? "wait" : "faint" },
       `: ${describeDifference(each, nowMs)}`,
     ],
-    ...longChangeLines(each),
+    ...driftDetailLines(each),
     [`      ${certainty}`],
     [`      ${outcome}`],
   ];

@@ -8,6 +8,7 @@ import type {
   ObjectStatus,
   StackStatus,
 } from "../../core/report/documents/status-document.ts";
+import { explainRecovery } from "../../core/report/messages/adoption.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import {
   explainAction,
@@ -64,9 +65,13 @@ export function nextRevertText(
   return nextMs > nowMs ? `in ${durationText(nextMs - nowMs)}` : "now";
 }
 
-/** The lines that differ, to print below a drift whose values are too long for its sentence. */
-export function longChangeLines(drift: DriftStatus): readonly Line[] {
-  return hasLongChange(drift) ? driftLines(drift).map((line) => [`      ${line}`]) : [];
+/** To print below a drift: the lines that differ if its sentence is too short, and how to get back a withheld value. */
+export function driftDetailLines(drift: DriftStatus): readonly Line[] {
+  const lines = [
+    ...(hasLongChange(drift) ? driftLines(drift) : []),
+    ...(drift.edit === undefined ? [] : [explainRecovery(drift.edit)]),
+  ];
+  return lines.map((line) => [`      ${line}`]);
 }
 
 /**

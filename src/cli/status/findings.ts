@@ -16,8 +16,8 @@ import type { Tone } from "../terminal/palette.ts";
 import {
   ageText,
   describeDrift,
+  driftDetailLines,
   groupOrphans,
-  longChangeLines,
   nextRevertText,
   type OrphanGroup,
   type TextOptions,
@@ -60,7 +60,7 @@ export function listFindings(
   if (helmRevision !== undefined) add("release", "faint", `Helm revision ${helmRevision}`);
   for (const each of drift.slice(0, DRIFTS_MAX)) {
     add("drift", "wait", describeDrift(each, view));
-    lines.push(...longChangeLines(each));
+    lines.push(...driftDetailLines(each));
   }
   add("drift", "wait", ...overflowNotice(drift.length - DRIFTS_MAX));
   for (const fight of fights.slice(0, FIGHTS_MAX)) {

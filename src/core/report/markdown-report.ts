@@ -15,7 +15,7 @@ import {
 } from "./documents/drift-entries.ts";
 import type { DriftReport, HeldObject, ReportEntry } from "./documents/drift-report.ts";
 import type { DriftStatus, FightStatus, RestartStatus } from "./documents/status-document.ts";
-import { explainUnadopted } from "./messages/adoption.ts";
+import { explainUnadopted, listRecoveries } from "./messages/adoption.ts";
 import { ALLOW_HINT, explainAction, explainFightState, userWithTool } from "./messages/drift.ts";
 import {
   codeOrUnknown,
@@ -176,6 +176,7 @@ function editBlock(edit: ReportEdit): string {
     `### ${markdownCode(first.id)}`,
     `${verb} by ${managerText(first)}, ${timeText(first)}: ${stateText(edit)}.`,
     ...(shown.length === 0 ? [] : [markdownDiff(shown.map(escapeInvisibleCharacters))]),
+    ...listRecoveries(edit),
   ].join("\n\n");
 }
 

@@ -17,6 +17,8 @@ export interface KindFacts {
   readonly statusSchema?:
     | { readonly fields: readonly string[]; readonly isOpen: boolean }
     | undefined;
+  /** The fields that its CRD makes a number, an enum, a quantity or a time, such as `spec.ports.port`. */
+  readonly typedFields?: readonly string[];
 }
 
 /** The objects that a custom resource owns. */

@@ -14,7 +14,11 @@ import {
   type StackStatus,
 } from "../../core/report/documents/status-document.ts";
 import { isOpenDrift, isStackOff } from "../../core/report/documents/status-predicates.ts";
-import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import {
+  explainDeclined,
+  explainPullRequest,
+  explainRecovery,
+} from "../../core/report/messages/adoption.ts";
 import { CHECK_STATES, explainCheck } from "../../core/report/messages/checks.ts";
 import {
   ALLOW_HINT,
@@ -219,6 +223,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
     },
     html.p(objectLink(context, id), ": ", explainDriftWithValues(drift)),
     hasLongChange(drift) && renderDiff(driftLines(drift)),
+    drift.edit !== undefined && html.p(`${capitalize(explainRecovery(drift.edit))}.`),
     entryDetails(
       html.span({ class: "tag" }, capitalize(explainAction(drift, ""))),
       nextRevertAt !== undefined && html.span("next revert ", timeLeft(nextRevertAt)),

@@ -27,8 +27,8 @@ const BUILT_IN_GROUP =
   /^$|^(?:apps|batch|autoscaling|policy|extensions)$|^(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|storage|storagemigration)\.k8s\.io$/;
 
 /**
- * Reads a kind's "facts" from its CRD: which status fields the schema declares, and where the
- * replicas field is. Results are cached.
+ * Reads a kind's "facts" from its CRD: which status fields the schema declares, which fields are
+ * no free text, and where the replicas field is. Results are cached.
  */
 export class KindFactsReader {
   readonly #client: ApiClient;
@@ -94,7 +94,8 @@ export class KindFactsReader {
     const version = listAt(response.body, "spec", "versions").find(
       (each) => textAt(each, "name") === kind.version,
     );
-    const statusSchema = readStatusSchema(valueAt(version, "schema", "openAPIV3Schema"));
+    const schema = valueAt(version, "schema", "openAPIV3Schema");
+    const statusSchema = readStatusSchema(schema);
     const declaresObservedGeneration =
       hasStatusSubresource && statusSchema.fields.includes("observedGeneration");
     // Converts the JSON path `.spec.replicas` to the JSON pointer `/spec/replicas`.
@@ -106,6 +107,7 @@ export class KindFactsReader {
       hasStatusSubresource,
       declaresObservedGeneration,
       statusSchema,
+      typedFields: listTypedFields(schema, ""),
       ...(replicasPath !== undefined && { replicasPath }),
     };
   }
@@ -113,6 +115,23 @@ export class KindFactsReader {
 
 function keyOf(kind: KindQuery): string {
   return `${kind.version} ${kindKey(kind)}`;
+}
+
+function listTypedFields(schema: Json | undefined, path: string): readonly string[] {
+  const items = objectAt(schema, "items");
+  if (items !== undefined) return listTypedFields(items, path);
+  const isQuantity =
+    valueAt(schema, "x-kubernetes-int-or-string") === true &&
+    textAt(schema, "pattern") !== undefined;
+  const isTyped =
+    isQuantity ||
+    valueAt(schema, "enum") !== undefined ||
+    ["integer", "number"].includes(textAt(schema, "type") ?? "") ||
+    ["duration", "date-time"].includes(textAt(schema, "format") ?? "");
+  if (isTyped) return [path];
+  return Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
+    listTypedFields(property, path === "" ? name : `${path}.${name}`),
+  );
 }
 
 function readStatusSchema(root: Json | undefined): NonNullable<KindFacts["statusSchema"]> {

@@ -5,6 +5,7 @@ import { predecessorsOf } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { TLS_CERTIFICATES_NAME } from "../../../core/config/surroundings/credentials.ts";
 import { LIVE_SELECTIONS } from "../../../core/config/surroundings/objects.ts";
+import { editsSecretRef } from "../../../core/drift/disclosure/withheld-edits.ts";
 import { revisionIndexName } from "../../../core/model/base/stack-object-name.ts";
 import { parseKind } from "../../../core/model/object/object-id.ts";
 import { inputsSecretId } from "../../../core/plan/inventory/inputs-secret.ts";
@@ -40,6 +41,7 @@ export function stateAccess(
   const accessRules: AccessRule[] = [
     { ...stateId, verbs: [...READ, ...APPLY] },
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
+    { ...editsSecretRef(stack.name, namespace).id, verbs: SECRET_VERBS, isOptional: true },
   ];
   if (needsDigestKeys) {
     accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });

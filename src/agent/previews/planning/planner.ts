@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { describeRef } from "../../../core/config/git/ref.ts";
+import { WITHOUT_GIT } from "../../../core/drift/disclosure/rule.ts";
 import { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
@@ -65,7 +66,7 @@ export interface Preview {
 type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] };
 
 /** What the preview planner reads of a running stack. */
-export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"> {
+export interface PreviewedStack extends Pick<RegisteredStack, "disclosure" | "setup" | "status"> {
   readonly source: Pick<
     RegisteredStack["source"],
     "tip" | "active" | "tipRevision" | "target" | "desired" | "inputs" | "fetchTrigger"
@@ -321,6 +322,11 @@ export class PreviewPlanner {
     const inputs = baseline?.stack.source.inputs;
     const currentStatus = baseline?.stack.status ?? emptyStatus(setup.config.name);
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
+    // The rule is the running stack's, because a pull request could add a guess to Git.
+    const values = {
+      rule: baseline?.stack.disclosure.rule ?? WITHOUT_GIT,
+      secrets: inputs?.secrets ?? new SecretValues([]),
+    };
     const toPreview = async ({ status, planned }: PassOutcome): Promise<Preview> => {
       const stackError = status.refusals.find(({ id }) => id === "");
       if (planned === undefined) {
@@ -332,7 +338,7 @@ export class PreviewPlanner {
         current: currentStatus,
         snapshot: planned.snapshot,
         orphanPlans: planned.plan.orphans,
-        planned: await addDiffs(status, planned, setup, inputs?.secrets ?? new SecretValues([])),
+        planned: await addDiffs(status, planned, setup, values),
       });
       const hasTransientError =
         stackError !== undefined ||

@@ -43,7 +43,7 @@ type Deps = MonitorDeps & Pick<PublisherContext, "errors" | "queue">;
 /** Hides what must stay out of Git in a version or a message of the stack. */
 export function createHider({ setup, source }: RegisteredStack): (text: string) => string {
   return (text) =>
-    setup.config.reports.values
+    setup.config.reports.values !== false
       ? source.privateValues.hideVariables(source.inputs.secrets.mask(text))
       : HIDDEN;
 }

@@ -51,7 +51,9 @@ export interface PullRequestState {
 }
 
 /** A stack whose edits a pull request shows. */
-interface EditedStack extends Pick<PublisherContext, "setup">, Pick<RunningStack, "status"> {
+interface EditedStack
+  extends Pick<PublisherContext, "disclosure" | "setup">,
+    Pick<RunningStack, "status"> {
   readonly source: PublisherContext["source"] & Pick<SourceTracker, "earlierManifests">;
   readonly rollouts: Pick<RunningStack["rollouts"], "records">;
 }
@@ -105,10 +107,10 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   const shown = new Map<ProposedEdit, ShownEdit>();
   const settled = new Set<string>();
   for (const { stack, proposals, desired } of stacks) {
-    const { setup, source } = stack;
+    const { disclosure, setup, source } = stack;
     const edits = proposals.map((proposal) => ({
       proposal,
-      drifts: proposal.drifts.map((drift) => withoutPrivateValues(stack, drift)),
+      drifts: proposal.drifts.map((drift) => withoutPrivateValues(disclosure, drift)),
     }));
     const mixed = new Set(
       edits.flatMap((each) => (hasMixedWriters(each.proposal, stack) ? each.drifts : [])),
@@ -123,7 +125,10 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
     const undone = await findUndone(proposals, stack, state.undoneCommits);
     for (const each of edits) {
       const edit = judgeEdit({ ...each, undoes: undone.get(each.proposal) }, adoption);
-      if (edit === undefined) settled.add(editIdentity(each.proposal));
+      const isCommitted = each.drifts.some(
+        (drift) => drift.edit && disclosure.keeper.isInGit(drift.edit, desired.manifests),
+      );
+      if (edit === undefined || isCommitted) settled.add(editIdentity(each.proposal));
       else if (!isOverlapping || !edit.isOffered) shown.set(each.proposal, edit);
     }
   }

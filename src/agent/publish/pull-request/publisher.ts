@@ -5,6 +5,7 @@ import {
   EMPTY_PULL_REQUEST_RECORD,
   editIdentity,
   objectOf,
+  type ProposedDrift,
 } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals, serializeProposals } from "../../../core/drift/proposals/storage.ts";
 import { updateProposals } from "../../../core/drift/proposals/tracking.ts";
@@ -71,7 +72,7 @@ export class PullRequestPublisher {
   #timerAtMs = Infinity;
 
   constructor(context: Context, reports: PullRequestContext["reports"]) {
-    const { setup, source, state, currentStatus, rollouts } = context;
+    const { setup, source, state, currentStatus, disclosure, rollouts } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
     this.exchange = new ProposalExchange(setup, context.registry);
@@ -81,6 +82,7 @@ export class PullRequestPublisher {
       source,
       state,
       currentStatus,
+      disclosure,
       rollouts,
       reports,
       pullRequestState: this.#pullRequestState,
@@ -94,6 +96,16 @@ export class PullRequestPublisher {
   /** Whether there is drift that a pull request has, or is about to have. */
   get hasProposals(): boolean {
     return this.#pullRequestState.proposals.some(isPending);
+  }
+
+  /** The stack's own restored edits that still have all their values, until those have been judged. */
+  get restoredEdits(): readonly (readonly ProposedDrift[])[] {
+    if (!this.#mustWithholdRestoredValues) return [];
+    return this.#pullRequestState.proposals
+      .filter(
+        ({ drifts, stack }) => stack === undefined && drifts.every(({ withheld }) => !withheld),
+      )
+      .map(({ drifts }) => drifts);
   }
 
   /** The proposals as stored in the state ConfigMap. */
@@ -200,7 +212,7 @@ export class PullRequestPublisher {
   ): PullRequestState["proposals"] {
     // Before the writes of the first pass, the secrets of other stacks may not be known yet.
     if (this.#mustWithholdRestoredValues && !isBeforeWrites) this.#withholdRestoredValues();
-    const candidates = toCandidates(this.#context, proposalCandidates);
+    const candidates = toCandidates(this.#context.disclosure, proposalCandidates);
     return updateProposals(
       this.#pullRequestState.proposals,
       { candidates, checkedKeys, isBeforeWrites, nowMs: this.#now() },
@@ -240,7 +252,7 @@ export class PullRequestPublisher {
       if (entry.stack !== undefined) return entry;
       return {
         ...entry,
-        drifts: entry.drifts.map((drift) => withoutPrivateValues(this.#context, drift)),
+        drifts: entry.drifts.map((drift) => withoutPrivateValues(this.#context.disclosure, drift)),
       };
     });
   }

@@ -1,20 +1,16 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Adoption, UnadoptedReason } from "../../../core/drift/adopt/adoption.ts";
+import type { Adoption } from "../../../core/drift/adopt/adoption.ts";
 import type { LocatedDrift } from "../../../core/drift/adopt/eligibility.ts";
 import type { ParseBudget } from "../../../core/drift/adopt/parse-budget.ts";
-import {
-  isPartOfEdit,
-  toProposedDrift,
-  withoutValues,
-} from "../../../core/drift/proposals/candidates.ts";
+import { isPartOfEdit, withoutValues } from "../../../core/drift/proposals/candidates.ts";
 import type { ProposalCandidate, ProposedDrift } from "../../../core/drift/proposals/proposal.ts";
-import { SECRET_MASK } from "../../../core/model/base/credential-names.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { PlannedDrift } from "../../../core/plan/model/plan.ts";
 import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { readEditable } from "../../adopt/draft-commit.ts";
 import { adoptEdits } from "../../adopt/edits.ts";
 import { adoptRenderedDrift } from "../../adopt/rendered-adoption.ts";
+import type { StackDisclosure } from "../../disclosure/stack-disclosure.ts";
 import type { PublisherContext } from "../context.ts";
 
 // Turns the drift of one stack into file edits, with that stack's settings, renderers and secrets.
@@ -48,33 +44,32 @@ interface EditContext extends Stack {
 
 /** The drifts that a pull request may show, without the values that must stay out of Git. */
 export function toCandidates(
-  stack: Stack,
+  disclosure: StackDisclosure,
   drifts: readonly PlannedDrift[],
 ): readonly ProposalCandidate[] {
   return drifts
     .filter(({ drift, action }) => action !== "ignored" && isPartOfEdit(drift))
     .map((planned) => {
-      const drift = toProposedDrift(planned, findWithholdReason(stack, planned.drift));
-      return { drift, action: planned.action, rule: planned.drift.rule, mode: planned.mode };
+      const { action, drift, mode } = planned;
+      return { drift: disclosure.propose(planned), action, rule: drift.rule, mode };
     });
 }
 
 /** Drops the values of a recorded drift if they have become private, as when a Secret has got one of them. */
-export function withoutPrivateValues(stack: Stack, drift: ProposedDrift): ProposedDrift {
-  const { withheld, excerpt } = drift;
-  if (withheld !== undefined && excerpt === undefined) return drift;
-  const reason = findWithholdReason(stack, excerpt ? { ...drift, live: excerpt } : drift);
-  return reason === undefined ? drift : withoutValues(drift, reason);
-}
-
-function findWithholdReason(
-  { setup, source }: Stack,
+export function withoutPrivateValues(
+  disclosure: StackDisclosure,
   drift: ProposedDrift,
-): UnadoptedReason | undefined {
-  // A proposal is masked when it is stored, and the mask must not be committed after a restart.
-  if (JSON.stringify([drift.path, drift.live]).includes(SECRET_MASK)) return "credential";
-  const reason = source.privateValues.findPrivateReason(drift);
-  return reason ?? (setup.config.reports.values ? undefined : "values-off");
+): ProposedDrift {
+  const { edit, excerpt, withheld } = drift;
+  if (withheld === undefined) {
+    const proposed = disclosure.propose({ drift });
+    return proposed.withheld === undefined ? drift : proposed;
+  }
+  if (excerpt === undefined) return drift;
+  const reason = disclosure.findPrivateReason({ ...drift, live: excerpt });
+  // The excerpt of a large value may have been stored while all values were shown.
+  const isJudged = withheld === "withheld" || edit !== undefined || disclosure.rule.showsAll;
+  return reason === undefined && isJudged ? drift : withoutValues(drift, reason ?? withheld);
 }
 
 /** @param edits Oldest first. @throws {AgentError} */

@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import type { DisclosureRule } from "../../../core/drift/disclosure/rule.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
 import { type ObjectPlan } from "../../../core/plan/model/plan.ts";
@@ -17,7 +18,7 @@ export async function addDiffs(
   status: StackStatus,
   { plan, snapshot }: PlannedPass,
   { ports, rules, concurrency }: StackSetup,
-  secrets: SecretValues,
+  values: { readonly rule: DisclosureRule; readonly secrets: SecretValues },
 ): Promise<StackStatus> {
   async function diffObject({ ref, pending }: ObjectPlan): Promise<Partial<ObjectStatus>> {
     if (pending?.step === undefined) return {};
@@ -29,7 +30,7 @@ export async function addDiffs(
     return diffChange(
       { ...pending, step },
       result?.kind === "accepted" ? result.object : undefined,
-      { manager: rules.manager, secrets },
+      { manager: rules.manager, ...values },
     );
   }
   const diffsById = new Map<string, Partial<ObjectStatus>>(

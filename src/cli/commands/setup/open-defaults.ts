@@ -72,7 +72,7 @@ function ofFamily(family: readonly StackConfig[]): readonly OpenDefault[] {
 function ofTopLevelStack({ promote, reports, source }: StackConfig): readonly OpenDefault[] {
   const unsigned = nameSome(promote?.clusters.filter(({ keysFile }) => !keysFile) ?? []);
   return [
-    reports.values &&
+    reports.values === true &&
       isRemoteUrl(source.url) && {
         message: "drift reports put values from the cluster into Git",
         key: "reports.values",

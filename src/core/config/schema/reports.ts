@@ -8,7 +8,7 @@ import {
   FORGES,
 } from "../values/forge-address.ts";
 import { checkEmail, checkPersonName, checkTrailer } from "../values/git.ts";
-import { checkManagerPattern } from "../values/rules.ts";
+import { checkManagerPattern, checkValueName } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { boundedList, section, text } from "./fields.ts";
 
@@ -76,8 +76,15 @@ export const reportsConfig = section({
     .describe("If `true`, the branch gets a status file, for `fleet` and `promote.clusters`."),
   values: z
     .boolean()
-    .default(true)
-    .describe("If `false`, reports show no values, and pull requests propose no edits."),
+    .optional()
+    .describe(
+      "If unset, only live values that are known to be harmless are shown. `true` shows all but recognized secrets. With `false`, reports show none, and pull requests propose no edits.",
+    ),
+  safeNames: boundedList(text(checkValueName), 200, "at most 200 names")
+    .optional()
+    .describe(
+      "Up to 200 variables, keys or fields whose values may be shown, such as `FEATURE_*`.",
+    ),
   author: section({
     name: text(checkPersonName).describe(
       "Commit author. Without `author`, `Lockstep (<agent.name>)`.",

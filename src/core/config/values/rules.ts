@@ -35,6 +35,12 @@ export function checkNamePattern(text: string): Checked<string> {
   return invalid("is not a valid object name", "an object name, with * as a wildcard");
 }
 
+/** A pattern for the name of a variable, a key or a field. */
+export function checkValueName(text: string): Checked<string> {
+  if (/^[\w./*-]{1,320}$/.test(text)) return { ok: true, value: text };
+  return invalid("is not a valid name", "a variable, key or field, with * as a wildcard");
+}
+
 const timestampSchema = z.iso.datetime({ offset: true });
 
 /** @see https://www.rfc-editor.org/rfc/rfc3339 */

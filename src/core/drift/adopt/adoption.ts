@@ -8,7 +8,10 @@ export type AdoptableDrift = Pick<
   Drift,
   "id" | "class" | "path" | "desired" | "live" | "nextItem" | "isSensitive"
 > &
-  Partial<Pick<Drift, "manager">>;
+  Partial<Pick<Drift, "manager">> & {
+    /** Set if a person has named its edit. A value that only looks like a credential is then adopted too. */
+    readonly isRequested?: boolean;
+  };
 
 /** A request to copy live values into the files in Git. */
 export interface AdoptionRequest<D extends AdoptableDrift = AdoptableDrift> {
@@ -89,6 +92,8 @@ export const UNADOPTED_REASONS = [
   "masked",
   /** The live value has the name or the form of a credential, or holds a value of a Secret. */
   "credential",
+  /** The value is not known to be harmless. */
+  "withheld",
   /** `reports.values` is false, so pull requests contain no edits. */
   "values-off",
   /** No values file can set the field, and the child's declaration has inline Helm values. */

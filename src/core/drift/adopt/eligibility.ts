@@ -42,7 +42,8 @@ export function findUnadoptableReason(
   // A plain manifest may differ from its file, for example through variables or common metadata.
   if (!isBuilt(manifest) && manifest.rendering !== undefined) return "rendered";
   const computedReason = findComputedFieldReason(manifest, drift.path);
-  return computedReason ?? (holdsCredential(drift.path, drift.live) ? "credential" : undefined);
+  if (computedReason !== undefined || drift.isRequested === true) return computedReason;
+  return holdsCredential(drift.path, drift.live) ? "credential" : undefined;
 }
 
 /** Whether kustomize or Helm produced a manifest. */

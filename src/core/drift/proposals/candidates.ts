@@ -9,6 +9,7 @@ import { differingLines } from "../../report/diff/drift.ts";
 import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
 import { maskSecrets, maskSetItem, redactPath } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
+import type { DisclosureRule } from "../disclosure/rule.ts";
 import type { Drift } from "../drift.ts";
 import type { ProposedDrift } from "./proposal.ts";
 
@@ -33,15 +34,22 @@ export function isPartOfEdit({ class: kind, path }: Pick<Drift, "class" | "path"
   );
 }
 
+/** A drift with its values, from a plan or from a stored proposal. */
+export interface FoundValues {
+  readonly drift: ProposedDrift & Pick<Drift, "isSensitive">;
+  readonly unadoptable?: Unadoptable;
+}
+
 /**
  * A drift as a proposal keeps it: without the values that must not reach Git or the state ConfigMap.
  * @param privateReason Why the stack keeps these values private, if it does.
  */
 export function toProposedDrift(
-  { drift, unadoptable }: { readonly drift: Drift; readonly unadoptable?: Unadoptable },
+  { drift, unadoptable }: FoundValues,
   privateReason: UnadoptedReason | undefined,
+  rule: DisclosureRule,
 ): ProposedDrift {
-  const { id, path, desired, live, nextItem, user, at } = drift;
+  const { id, path, desired, live, nextItem, user, at = "" } = drift;
   const proposed: ProposedDrift = {
     id,
     class: drift.class,
@@ -58,7 +66,9 @@ export function toProposedDrift(
     const reason = holdsCredential(path, live) ? "credential" : "masked";
     return withoutValues(proposed, unadoptable?.reason ?? privateReason ?? reason);
   }
-  return isSmall(proposed) ? proposed : withExcerpt(proposed);
+  const { withheld, ...shown } = rule.showDrift(drift);
+  if (withheld.size > 0) return withExcerpt({ ...proposed, ...shown }, "withheld");
+  return isSmall(proposed) ? proposed : withExcerpt(proposed, "masked");
 }
 
 /** Whether a report would mask a part of the drift. */
@@ -78,9 +88,9 @@ function isSmall({ desired = null, live = null }: ProposedDrift): boolean {
   );
 }
 
-/** Keeps only the lines that differ, so that a reviewer can still commit them. */
-function withExcerpt(drift: ProposedDrift): ProposedDrift {
-  return { ...withoutValues(drift, "masked"), excerpt: diffOfDrift(drift) };
+/** Keeps only the lines that differ, so that a reviewer sees what the edit was. */
+function withExcerpt(drift: ProposedDrift, reason: UnadoptedReason): ProposedDrift {
+  return { ...withoutValues(drift, reason), excerpt: diffOfDrift(drift) };
 }
 
 /** The field's path, and the lines that differ. */

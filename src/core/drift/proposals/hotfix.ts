@@ -3,7 +3,7 @@ import { countText, truncate } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import { explainUnadopted } from "../../report/messages/adoption.ts";
+import { explainUnadopted, listRecoveries } from "../../report/messages/adoption.ts";
 import {
   escapeForgeCommands,
   markdownCode,
@@ -51,6 +51,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
       "Not included: commit these yourself, or they are reverted",
       tableOf(["Field", "Why"], unadoptedRows),
     ),
+    ...listRecoveries(adoption.unadopted.map(({ drift }) => drift)),
     ...markdownSection("What to do", [
       unadoptedRows.length === 0
         ? "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods."

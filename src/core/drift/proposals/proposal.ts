@@ -23,8 +23,10 @@ export interface ProposedDrift
   readonly at?: string;
   /** Why its values were dropped. Its edit is then only listed, never adopted. */
   readonly withheld?: UnadoptedReason;
-  /** For values that were dropped only for their size: the result of `diffOfDrift`. */
+  /** For dropped values without a recognized secret: the result of `diffOfDrift` for what may be shown. */
   readonly excerpt?: readonly string[];
+  /** For dropped values: the id of the `WithheldEdit` that has them. */
+  readonly edit?: string;
 }
 
 /**
@@ -116,14 +118,14 @@ export function byIdentity(proposals: ProposalList): ReadonlyMap<string, Propose
 }
 
 /** A map key for a drift: object, path and live value. The manager is left out, because a late watch hides it. */
-export function driftIdentity({ id, path, live }: ProposedDrift): string {
-  return JSON.stringify([objectKey(id), path, live === undefined ? "" : canonicalText(live)]);
+export function driftIdentity({ id, path, live, edit = "" }: ProposedDrift): string {
+  return JSON.stringify([objectKey(id), path, live === undefined ? edit : canonicalText(live)]);
 }
 
-/** A map key that a repeat of the edit shares. Withheld values cannot be compared, so the time of the write stands for them. */
+/** A map key that a repeat of the edit shares. The time of the write stands for values that are neither shown nor kept. */
 export function editIdentity({ drifts }: Pick<ProposedEdit, "drifts">): string {
   return drifts
-    .map((drift) => driftIdentity(drift) + (drift.withheld === undefined ? "" : (drift.at ?? "")))
+    .map((drift) => driftIdentity(drift) + (drift.withheld && !drift.edit ? (drift.at ?? "") : ""))
     .toSorted()
     .join();
 }

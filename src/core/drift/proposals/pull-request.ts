@@ -2,7 +2,7 @@ import { uniqueBy } from "../../model/base/collections.ts";
 import { capitalize } from "../../model/base/sentences.ts";
 import { countText, truncate } from "../../model/base/text.ts";
 import { formatTime, parseTime, timeText } from "../../model/base/time.ts";
-import { explainUndo } from "../../report/messages/adoption.ts";
+import { explainUndo, listRecoveries } from "../../report/messages/adoption.ts";
 import { markdownCode } from "../../report/messages/markdown.ts";
 import type { AdoptedDrift, UnadoptedDrift } from "../adopt/adoption.ts";
 import {
@@ -164,6 +164,7 @@ function renderAdvice(edit: ShownEdit): readonly string[] {
       ? []
       : [`**${capitalize(explainUndo(edit.undoes, markdownCode))}.**`]),
     ...(edit.isOffered ? [] : [`${capitalize(explainLeftOut(edit.cause))}.`]),
+    ...listRecoveries(edit.drifts),
   ];
   return sentences.length === 0 ? [] : [`> ${sentences.join(" ")}`];
 }

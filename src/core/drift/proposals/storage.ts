@@ -61,6 +61,8 @@ const storedDrift = z.object({
   nextItem: z.string().exactOptional(),
   withheld: unadoptedReason.exactOptional(),
   excerpt: z.array(z.string()).readonly().exactOptional(),
+  /** `ProposedDrift.edit`. */
+  keptAs: z.string().max(300).exactOptional(),
   manager: z.string(),
   user: z.string().exactOptional(),
   at: z.string().max(40).exactOptional(),
@@ -141,8 +143,9 @@ function serializeProposal(proposal: ProposedEdit): string {
 
 function toStoredDrifts(proposal: ProposedEdit, edit: number): readonly StoredDrift[] {
   const { drifts, pullRequest, isOffered, outcome, ...otherFields } = proposal;
-  return drifts.map(({ id, desired, live, ...drift }) => ({
+  return drifts.map(({ id, desired, live, edit: keptAs, ...drift }) => ({
     edit,
+    ...(keptAs !== undefined && { keptAs }),
     id: objectKey(id),
     ...drift,
     ...(drift.withheld !== undefined && { class: "missing", withheldClass: drift.class }),
@@ -228,7 +231,7 @@ function parseEntry(stored: unknown): ParsedEntry | undefined {
   const { data: entry } = storedDrift.safeParse(stored);
   const id = entry && parseObjectId(entry.id);
   if (entry === undefined || id === undefined) return undefined;
-  const { path, nextItem, user, at, withheld, excerpt } = entry;
+  const { path, nextItem, user, at, withheld, excerpt, keptAs } = entry;
   const drift: ProposedDrift = {
     id,
     class: entry.class,
@@ -243,7 +246,8 @@ function parseEntry(stored: unknown): ParsedEntry | undefined {
   if (withheld !== undefined) {
     const kind = entry.withheldClass ?? (path === "" ? "missing" : "changed");
     const lines = excerpt && { excerpt: excerpt.map(maskCredentials) };
-    return { drift: { ...withoutValues(drift, withheld), class: kind, ...lines }, entry };
+    const kept = keptAs !== undefined && { edit: keptAs };
+    return { drift: { ...withoutValues(drift, withheld), class: kind, ...lines, ...kept }, entry };
   }
   // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   const isIntact = (drift.live === undefined) === (entry.live === undefined);

@@ -82,16 +82,14 @@ export class KnownSecrets {
    * Masks the secret values in a message. A lower-case word inside a longer name is not masked, so
    * `shop/postgres-0` stays even if a Secret holds `postgres`.
    */
-  maskMessage(text: string): string {
+  maskMessage(text: string, mask: string = SECRET_MASK): string {
     return [...new Set(this.findIn(text, ""))]
       .toSorted((a, b) => b.length - a.length)
       .reduce(
         (masked, value) =>
           masked.replaceAll(value, (_, at: number) => {
             const adjacentCharacters = masked.charAt(at - 1) + masked.charAt(at + value.length);
-            return /[\w/-]/.test(adjacentCharacters) && /^[a-z-]+$/.test(value)
-              ? value
-              : SECRET_MASK;
+            return /[\w/-]/.test(adjacentCharacters) && /^[a-z-]+$/.test(value) ? value : mask;
           }),
         text,
       );

@@ -24,7 +24,7 @@ const SUBSTRING_LENGTH_MIN = 4;
 /** Matches a checksum. It is treated as secret, because a reader could use it to test guesses. */
 const CHECKSUM = /^[0-9a-f]{40,128}$/;
 
-/** The names of the fields that hold free text in errors, warnings, blockers and versions. */
+/** The names of the fields that hold free text in errors, warnings and blockers. */
 const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "what",
   "expected",
@@ -33,16 +33,17 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "want",
   "have",
   "note",
-  "declared",
-  "running",
-  "notStarted",
 ]);
+
+const VERSION_FIELDS: ReadonlySet<string> = new Set(["declared", "running", "notStarted"]);
 
 /** The secrets known to the whole process, and the stack whose output is masked. */
 export interface StackSecrets {
   readonly known: KnownSecrets;
   readonly credentials: KnownCredentials;
   readonly stack: string;
+  /** The stack's live values that are not known to be harmless. */
+  readonly quotes?: { mask(message: string): string };
 }
 
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
@@ -170,8 +171,10 @@ export class SecretValues {
   }
 
   #maskField(text: string, field: string): string {
-    if (!MESSAGE_FIELDS.has(field)) return text;
-    return this.mask(this.#processSecrets?.known.maskMessage(text) ?? text);
+    if (!MESSAGE_FIELDS.has(field) && !VERSION_FIELDS.has(field)) return text;
+    const { known, quotes } = this.#processSecrets ?? {};
+    const masked = this.mask(known?.maskMessage(text) ?? text);
+    return quotes && MESSAGE_FIELDS.has(field) ? quotes.mask(masked) : masked;
   }
 
   #containsSecret(text: string): boolean {

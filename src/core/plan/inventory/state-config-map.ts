@@ -77,6 +77,8 @@ export interface StoredState {
   readonly fights: string;
   /** The live changes that a pull request proposes for Git, serialized. Empty if there are none. */
   readonly offers: string;
+  /** Set while the stack may have a Secret with withheld edits. */
+  readonly withheldEdits?: string | undefined;
   /** The entries not yet pushed to the report branch, serialized. It is empty if there are none. */
   readonly queue: string;
   /** The history of restarts for changed Secrets and ConfigMaps, in the same format as `fights`. */
@@ -302,6 +304,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     waveReports: { ...optionalList("waveReports"), damage: "tolerated" },
     // Forgotten records are left in place.
     helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
+    // The Secret is read again at the next withheld edit.
+    withheldEdits: { ...optionalText("withheldEdits"), damage: "tolerated" },
     // It is built again from the rollouts.
     images: { ...optionalText("images"), damage: "tolerated" },
     // The pods are then taken to have the content that their workload's marks name.

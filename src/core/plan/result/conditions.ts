@@ -1,3 +1,4 @@
+import { WITHOUT_GIT } from "../../drift/disclosure/rule.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
@@ -211,7 +212,7 @@ function driftConditions(item: ObjectState, decision: Decision): readonly Condit
   const [first] = valueDrifts;
   if (first === undefined) return [];
   const more = valueDrifts.length > 1 ? ` and ${valueDrifts.length - 1} more` : "";
-  const message = `${readablePath(redactPath(first.drift.path))} is ${first.drift.class}${more}`;
+  const message = `${readablePath(redactPath(WITHOUT_GIT.showPath(first.drift)))} is ${first.drift.class}${more}`;
   return [{ type: "Drifted", message }];
 }
 

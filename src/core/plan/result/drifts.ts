@@ -1,5 +1,6 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
 import { classOf } from "../../drift/changes.ts";
+import { WITHOUT_GIT } from "../../drift/disclosure/rule.ts";
 import { type Drift, type DriftAction, HOOK_PAUSE_RULE, HOTFIX_RULE } from "../../drift/drift.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { findUser, readLastEdit } from "../../drift/last-edit.ts";
@@ -246,7 +247,7 @@ export function describeFight(
   const contested = fights.filter((each) => each.isContested);
   const isWaiting = decision.step === undefined && decision.fight?.isDeferred === true;
   const revertAtMs = isWaiting ? decision.fight.time.atMs : undefined;
-  const messages = [...fightMessage(contested), ...conflictMessage(history)];
+  const messages = [...fightMessage(item, contested), ...conflictMessage(history)];
   return {
     conditions: messages.length === 0 ? [] : [{ type: "Contested", message: messages.join("; ") }],
     requeueAtMs: earliest([revertAtMs, ...contested.map(({ endsMs }) => endsMs)]),
@@ -255,12 +256,15 @@ export function describeFight(
   };
 }
 
-function fightMessage(contested: readonly ListedFight[]): readonly string[] {
+function fightMessage(
+  { manifest }: ObjectState,
+  contested: readonly ListedFight[],
+): readonly string[] {
   const [first, ...others] = contested;
   if (first === undefined) return [];
   const { path, managers, count, isStopped, state } = first;
   const text = explainFight({
-    path: redactPath(path),
+    path: redactPath(WITHOUT_GIT.showPath({ id: manifest.id, path })),
     managers: managers.map(maskedName),
     count,
     contested: first.isContested,

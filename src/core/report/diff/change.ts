@@ -1,3 +1,4 @@
+import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
 import { findRemovedPaths } from "../../drift/ownership/dropped-paths.ts";
 import {
   differenceSets,
@@ -26,16 +27,22 @@ export function diffManifests(id: ObjectId, change: PendingChange): ObjectDiff |
   return { source: "git", fields: diffFields(applied, wanted, diffOptions(id, change, [live])) };
 }
 
+interface LiveValueOptions {
+  readonly manager: string;
+  readonly rule: DisclosureRule;
+  /** Values that users may have pasted into the live object. */
+  readonly secrets: SecretValues;
+}
+
 /**
  * Describes what a change does to an object.
  *
  * @param dryRun The object that the dry run returned, if there was one and it succeeded.
- * @param options `secrets` are values that users may have pasted into the live object.
  */
 export function diffChange(
   change: PendingChange & { readonly step: WriteStep },
   dryRun: JsonObject | undefined,
-  { manager, secrets }: { readonly manager: string; readonly secrets: SecretValues },
+  { manager, rule, secrets }: LiveValueOptions,
 ): Pick<ObjectStatus, "diff" | "restartsPods"> {
   const { live, step } = change;
   const { id } = step.ref;
@@ -60,7 +67,11 @@ export function diffChange(
   function maskOld(text: string): string {
     return appliedJson.includes(JSON.stringify(text).slice(1, -1)) ? text : secrets.maskValue(text);
   }
-  const fields = diffFields(live, after, { ...options, maskOld });
+  const fields = diffFields(live, after, {
+    ...options,
+    maskOld,
+    live: { rule, before: change.applied, after: change.wanted },
+  });
   const diff = { source: "server", fields } as const;
   if (canReplacePods === undefined) return { diff };
   const restartsPods = canReplacePods && !isJsonEqual(podTemplateOf(live), podTemplateOf(after));

@@ -1,3 +1,4 @@
+import { WITHHELD } from "../../drift/disclosure/free-text.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { isJsonEqual, type Json } from "../../model/object/json.ts";
 import type { DriftStatus } from "../documents/status-document.ts";
@@ -13,7 +14,7 @@ export function driftLines({ desired, live, diff }: DriftStatus): readonly strin
 
 /** Compares two masked values. `null` is an absent one. */
 export function differingLines(desired: Json, live: Json): readonly string[] {
-  if (isJsonEqual(desired, live) || live === SECRET_MASK) {
+  if (isJsonEqual(desired, live) || live === SECRET_MASK || live === WITHHELD) {
     // The first lines of a long value would say nothing about the change.
     if (JSON.stringify(desired).length > HEAD_LENGTH) return ["    (the difference is masked)"];
   }

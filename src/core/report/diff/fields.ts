@@ -1,7 +1,9 @@
+import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
 import { diffJson } from "../../drift/ownership/fields/diff.ts";
 import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { shapeOf } from "../../drift/ownership/fields/merge-shape.ts";
-import { formatPath, type PathElement } from "../../drift/ownership/fields/path.ts";
+import { type FieldPath, formatPath, type PathElement } from "../../drift/ownership/fields/path.ts";
+import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
@@ -46,6 +48,12 @@ export interface DiffOptions {
   readonly mask?: (text: string) => string;
   /** Like `mask`, but only for old values and the paths of removed fields. */
   readonly maskOld?: (text: string) => string;
+  /** Set if the versions come from the server. `before` and `after` are the manifests that each was made from. */
+  readonly live?: {
+    readonly rule: DisclosureRule;
+    readonly before: JsonObject | undefined;
+    readonly after: JsonObject;
+  };
 }
 
 /** The fields in which two versions of an object differ, with secrets masked. A new object has no `before`. */
@@ -66,39 +74,65 @@ export function diffFields(
       : diffJson(contentOf(before), contentOf(after), shape);
   const { maskOld = String } = options;
   return differences.map((difference) => {
-    const maskedBefore = difference.before && mapStrings(difference.before, maskOld);
     const path = formatPath(difference.path);
-    const maskedPath =
-      difference.after === undefined
-        ? formatPath(difference.path.map((element) => mapElement(element, maskOld)))
-        : path;
+    const shown = withholdInField(options, difference.path, {
+      path:
+        difference.after === undefined
+          ? formatPath(difference.path.map((element) => mapElement(element, maskOld)))
+          : path,
+      before: difference.before && mapStrings(difference.before, maskOld),
+      after: difference.after,
+    });
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
     const displayPath = options.isSensitive
-      ? maskedPath.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
-      : maskedPath;
+      ? shown.path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
+      : shown.path;
     return {
       path: redactPath(options.mask?.(displayPath) ?? displayPath),
-      ...(maskedBefore === undefined ? {} : { before: maskField(maskedBefore, path, options) }),
-      ...(difference.after === undefined
-        ? {}
-        : { after: maskField(difference.after, path, options) }),
+      ...(shown.before === undefined ? {} : { before: maskField(shown.before, path, options) }),
+      ...(shown.after === undefined ? {} : { after: maskField(shown.after, path, options) }),
     };
   });
 }
 
+interface FieldValues {
+  readonly path: string;
+  readonly before: Json | undefined;
+  readonly after: Json | undefined;
+}
+
+/** The old value is not compared with the new manifest, whose author could otherwise test a guess. */
+function withholdInField(
+  { id, live }: DiffOptions,
+  at: FieldPath,
+  field: FieldValues,
+): FieldValues {
+  if (live === undefined) return field;
+  const { rule } = live;
+  const [applied, wanted] = [live.before, live.after].map((each) => each && valueIn(each, at));
+  const location = { id, path: field.path };
+  return {
+    path: rule.showPath(location, field.after === undefined ? applied : wanted),
+    before: field.before && rule.show(location, field.before, applied),
+    after: field.after && rule.show(location, field.after, wanted),
+  };
+}
+
 /**
  * A whole object without bookkeeping, masked as in a diff. A pod's status is left out, because it
- * holds text that the pod wrote.
+ * holds text that the pod wrote. It is the `after` of `options.live`.
  */
 export function maskManifest(object: JsonObject, options: DiffOptions): JsonObject {
-  const { id, maskOld = String } = options;
-  function maskMembers(members: JsonObject, path: string): JsonObject {
-    const entries = Object.entries(members).flatMap(([key, value]) =>
-      isJsonEqual(value, {})
-        ? []
-        : [[key, maskField(mapStrings(value, maskOld), `${path}/${key}`, options)] as const],
-    );
+  const { id, live, maskOld = String } = options;
+  function maskMembers(members: JsonObject, parent: string): JsonObject {
+    const entries = Object.entries(members).flatMap(([key, value]) => {
+      if (isJsonEqual(value, {})) return [];
+      const path = `${parent}/${key}`;
+      const masked = mapStrings(value, maskOld);
+      const shown = live ? live.rule.show({ id, path }, masked, live.after) : masked;
+      return [[key, maskField(shown, path, options)] as const];
+    });
     return Object.fromEntries(entries);
   }
   const { metadata, ...content } = contentOf(object);

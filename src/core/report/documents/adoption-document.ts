@@ -13,6 +13,8 @@ const adopted = z.object({
   /** The location of the edit: `shop/web.yaml:12`. */
   where: z.string(),
   undoes,
+  /** Set if the value looks like a credential. Only `--edit` writes such a value. */
+  credential: z.literal(true).exactOptional(),
 });
 
 const unadopted = z.object({
@@ -24,6 +26,8 @@ const unadopted = z.object({
   /** The location in the file; empty if there is none. */
   where: z.string(),
   undoes,
+  /** With `--edit`: the kept value as JSON, unmasked. A Secret's text is decoded. */
+  value: z.string().exactOptional(),
 });
 
 /** The edits that `adopt` makes for one stack. */

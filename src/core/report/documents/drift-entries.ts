@@ -7,14 +7,14 @@ import type { ReportEntry } from "./drift-report.ts";
 import type { DriftStatus } from "./status-document.ts";
 
 /**
- * A map key for a drift: object, path, manager and live value. Secret values are masked, so they
- * all give the same key. `diff` tells apart values that were cut.
+ * A map key for a drift: object, path, manager and live value. `diff` tells apart values that
+ * were cut, and `edit` those that are not shown.
  */
 export function driftIdentity(
-  drift: Pick<DriftStatus, "id" | "path" | "manager" | "live" | "diff">,
+  drift: Pick<DriftStatus, "id" | "path" | "manager" | "live" | "diff" | "edit">,
 ): string {
-  const { id, path, manager, live, diff = [] } = drift;
-  return JSON.stringify([id, path, manager, canonicalText(live), ...diff]);
+  const { id, path, manager, live, diff = [], edit } = drift;
+  return JSON.stringify([id, path, manager, canonicalText(live), ...diff, edit]);
 }
 
 export function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {

@@ -255,6 +255,10 @@ export const driftSchema = z.object({
    * only if `desired` or `live` is cut.
    */
   diff: z.array(z.string()).exactOptional(),
+  /** With `diff`: values that are not known to be harmless were withheld before the cut. */
+  judged: z.literal(true).exactOptional(),
+  /** For a value that is not shown: the id that `lockstep adopt --edit` takes, until `reports.offer` ends. */
+  edit: z.string().exactOptional(),
   manager: z.string(),
   /** The Kubernetes user who made the write. Absent unless an admission policy recorded it. */
   user: z.string().exactOptional(),

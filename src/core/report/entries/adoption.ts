@@ -1,9 +1,10 @@
 import { structuredPatch } from "diff";
-import type { Adoption } from "../../drift/adopt/adoption.ts";
-import type { Drift } from "../../drift/drift.ts";
+import { type AdoptableDrift, type Adoption, isInGit } from "../../drift/adopt/adoption.ts";
+import { decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
-import { maskLines } from "../../model/object/credentials.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { holdsCredential, maskLines } from "../../model/object/credentials.ts";
+import { isJsonObject, type Json } from "../../model/object/json.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import type { StackAdoption } from "../documents/adoption-document.ts";
 import { redactPath, redactValue } from "../documents/redaction.ts";
 import type { StackStatus } from "../documents/status-document.ts";
@@ -14,12 +15,12 @@ import { explainUnadopted } from "../messages/adoption.ts";
  * edit.
  */
 export function describeAdoption(
-  adoption: Adoption<Drift>,
+  adoption: Adoption<AdoptableDrift>,
   context: {
     readonly status: StackStatus;
     readonly files: ReadonlyMap<string, string>;
     /** The commit that an edit undoes. */
-    readonly undoneCommits?: ReadonlyMap<readonly Drift[], string>;
+    readonly undoneCommits?: ReadonlyMap<readonly AdoptableDrift[], string>;
   },
 ): StackAdoption {
   const undoing = new Map(
@@ -37,6 +38,7 @@ export function describeAdoption(
       live: redactValue(drift, drift.live),
       where: formatLocation(location),
       ...undoing.get(drift),
+      ...(holdsCredential(drift.path, drift.live) && { credential: true }),
     })),
     refused: adoption.unadopted.map(({ drift, reason, detail, ...location }) => ({
       id: objectKey(drift.id),
@@ -45,6 +47,7 @@ export function describeAdoption(
       message: explainUnadopted(reason) + (detail === undefined ? "" : ` (${detail})`),
       where: formatLocation(location),
       ...undoing.get(drift),
+      ...(drift.isRequested === true && !isInGit(reason) && describeKeptValue(drift)),
     })),
     files: [...adoption.files].map(([path, text]) => ({
       path,
@@ -55,6 +58,20 @@ export function describeAdoption(
     problems,
     refusals,
   };
+}
+
+/** A value that cannot be written is printed, because the person who asked for it has no other copy. */
+function describeKeptValue({ id, path, live }: AdoptableDrift): { readonly value?: string } {
+  if (live === undefined) return {};
+  const isEncoded = kindKey(id) === "Secret" && path.startsWith("/data");
+  return { value: JSON.stringify(isEncoded ? decode(live) : live) };
+}
+
+/** Binary data stays in base64. */
+function decode(data: Json): Json {
+  if (typeof data === "string") return decodeBase64Utf8(data) ?? data;
+  if (!isJsonObject(data)) return data;
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, decode(value)]));
 }
 
 function formatLocation({

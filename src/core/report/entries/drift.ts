@@ -1,13 +1,22 @@
 import type { Unadoptable } from "../../drift/adopt/adoption.ts";
+import { WITHHELD } from "../../drift/disclosure/free-text.ts";
+import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
 import type { FightContext, ObjectFights } from "../../drift/fights/fight.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { differingLines } from "../diff/drift.ts";
-import { limitSize, maskSecrets, redactDiff, redactPath } from "../documents/redaction.ts";
+import {
+  limitSize,
+  maskSecrets,
+  redactDiff,
+  redactPath,
+  redactStored,
+  withoutDiff,
+} from "../documents/redaction.ts";
 import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
 
 interface DriftOutcome {
@@ -15,18 +24,22 @@ interface DriftOutcome {
   readonly mode?: NonEnforcingMode;
   readonly unadoptable?: Unadoptable;
   readonly leftAtZero?: true;
+  readonly edit?: string | undefined;
 }
 
 /** Converts a drift and its outcome to a redacted status entry. */
 export function describeDrift(
   drift: Drift,
-  { action, mode, unadoptable, leftAtZero }: DriftOutcome,
+  { action, mode, unadoptable, leftAtZero, edit }: DriftOutcome,
+  rule: DisclosureRule,
 ): DriftStatus {
+  const { withheld: _, ...shown } = rule.showDrift(drift);
   return {
     id: objectKey(drift.id),
     class: drift.class,
-    path: redactPath(drift.path),
-    ...describeValues(drift),
+    path: redactPath(shown.path),
+    ...describeValues({ ...drift, ...shown }, rule),
+    ...(edit === undefined ? {} : { edit }),
     manager: maskedName(drift.manager),
     ...(drift.user === undefined ? {} : { user: maskedName(drift.user) }),
     operation: drift.operation,
@@ -42,13 +55,32 @@ export function describeDrift(
 }
 
 /** The lines that differ are kept if a value is cut, because they may come after the cut. */
-function describeValues(drift: Drift): Pick<DriftStatus, "desired" | "live" | "diff"> {
+function describeValues(
+  drift: Drift,
+  { showsAll }: DisclosureRule,
+): Pick<DriftStatus, "desired" | "live" | "diff" | "judged"> {
   const [desired = null, live = null] = [drift.desired, drift.live].map((value) =>
     value === undefined ? null : maskSecrets(drift, value),
   );
   const values = { desired: limitSize(desired), live: limitSize(live) };
   const isWhole = isJsonEqual(desired, values.desired) && isJsonEqual(live, values.live);
-  return isWhole ? values : { ...values, diff: redactDiff(differingLines(desired, live)) };
+  if (isWhole) return values;
+  const diff = redactDiff(differingLines(desired, live));
+  return { ...values, diff, ...(!showsAll && { judged: true }) };
+}
+
+/** Applies the rule to a stored entry, which may be from a time when all values were shown. */
+export function withholdInEntry<Entry extends DriftStatus>(
+  entry: Entry,
+  rule: DisclosureRule,
+): Entry {
+  const id = parseObjectId(entry.id);
+  if (id === undefined || rule.showsAll || entry.judged === true) return entry;
+  const location = { id, path: entry.path };
+  const path = rule.showPath(location, entry.desired);
+  // What was cut off cannot be judged.
+  const live = entry.diff ? entry.live && WITHHELD : rule.show(location, entry.live, entry.desired);
+  return { ...withoutDiff(entry), path, live: redactStored(live) };
 }
 
 /** The maximum number of fights in a status. The oldest uncontested ones are dropped first. */

@@ -1,9 +1,11 @@
 import type { UnadoptedReason } from "../../drift/adopt/adoption.ts";
+import { capitalize } from "../../model/base/sentences.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
 import { valueText } from "./drift.ts";
+import { markdownCode } from "./markdown.ts";
 import type { ObjectNamer } from "./objects.ts";
 
 /** Why a live value is not adopted, and what the user can do. One sentence without a full stop. */
@@ -35,10 +37,11 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
   "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
   "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
-  masked:
-    "the value is over 8 KiB, or replaces a credential: commit it by hand, or run lockstep adopt while it is live",
+  masked: "the value is over 8 KiB, or replaces a credential, so no pull request has it",
+  withheld:
+    "the value may be a secret, so it is withheld; reports.safeNames lists those that are not",
   credential:
-    "the value holds a credential, which is never written into Git: store it in a Secret instead",
+    "the value looks like a credential, and stays out of Git: store it in a Secret instead",
   "values-off":
     "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
   encrypted:
@@ -76,6 +79,17 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
   unproven:
     "a dry run, or the read of an object that it refers to, was denied or not answered: check the edit and commit it by hand",
 };
+
+/** How to get back the values of a withheld edit. One sentence without a full stop. */
+export function explainRecovery(edit: string, format: (code: string) => string = String): string {
+  return `to get it back, run ${format(`lockstep adopt --edit ${edit}`)} in your checkout`;
+}
+
+/** `explainRecovery` for each withheld edit among these fields, as sentences in Markdown. */
+export function listRecoveries(fields: readonly { readonly edit?: string }[]): readonly string[] {
+  const ids = new Set(fields.flatMap(({ edit }) => edit ?? []));
+  return [...ids].map((id) => `${capitalize(explainRecovery(id, markdownCode))}.`);
+}
 
 /** The advice for an edit that only restores what an object was before a commit. */
 export function explainUndo(commit: string, format: (code: string) => string = String): string {

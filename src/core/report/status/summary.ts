@@ -1,3 +1,5 @@
+import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
+import type { Drift } from "../../drift/drift.ts";
 import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
@@ -7,7 +9,7 @@ import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { mayDeclareVersion } from "../../model/object/kind-family.ts";
-import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { NO_SELF_HEAL } from "../../plan/model/mode.ts";
 import {
   isBookkeeping,
@@ -79,6 +81,9 @@ export interface PassSummaryInput {
    * Git.
    */
   readonly secrets?: SecretValues;
+  readonly rule: DisclosureRule;
+  /** The id of the withheld edit that has a drift's values. */
+  readonly editOf?: (drift: Drift) => string | undefined;
   /** The newest commit of the source, even if it was rejected. */
   readonly tip: string;
   readonly problems: readonly Problem[];
@@ -187,10 +192,12 @@ function summarizeStack(
   };
 }
 
-function maskFight(fight: FightStatus, { secrets }: PassSummaryInput): FightStatus {
+function maskFight(fight: FightStatus, { rule, secrets }: PassSummaryInput): FightStatus {
   // `allow` suggests rules that quote the path, so it is dropped if the path had to be masked.
   const { allow: _, ...otherFields } = fight;
-  const path = secrets?.maskPath(fight.path) ?? fight.path;
+  const masked = secrets?.maskPath(fight.path) ?? fight.path;
+  const id = parseObjectId(fight.id);
+  const path = id === undefined ? masked : rule.showPath({ id, path: masked });
   return path === fight.path ? fight : { ...otherFields, path };
 }
 
@@ -373,7 +380,12 @@ function driftsOf(
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, pass);
     const maskedDrift = maskPastedSecret(planned, pass);
-    const describedDrift = describeDrift(maskedDrift.drift, { ...maskedDrift, action });
+    const edit = pass.editOf?.(planned.drift);
+    const describedDrift = describeDrift(
+      maskedDrift.drift,
+      { ...maskedDrift, action, edit },
+      pass.rule,
+    );
     const restartedPods = action === "reverted" && planned.rollsPods === true;
     const drift: DriftStatus = restartedPods
       ? { ...describedDrift, rollsPods: true }

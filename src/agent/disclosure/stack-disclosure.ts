@@ -1,0 +1,106 @@
+import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
+import type { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
+import { DisclosureRule } from "../../core/drift/disclosure/rule.ts";
+import type { KeptDrift } from "../../core/drift/disclosure/withheld-edits.ts";
+import { toProposedDrift } from "../../core/drift/proposals/candidates.ts";
+import type { ProposedDrift } from "../../core/drift/proposals/proposal.ts";
+import { scalarStringsOf } from "../../core/manifests/inputs/secret-values.ts";
+import type { Manifest } from "../../core/manifests/manifest.ts";
+import { SECRET_MASK } from "../../core/model/base/credential-names.ts";
+import { objectKey } from "../../core/model/object/object-id.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { ClusterCache } from "../cache/cluster-cache.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import type { InputOptions } from "../source/inputs.ts";
+import type { SourceTracker } from "../source/tracker.ts";
+import type { StateStore } from "../state/store.ts";
+import { EditKeeper } from "./edit-keeper.ts";
+
+interface Deps {
+  readonly setup: StackSetup;
+  readonly source: Pick<SourceTracker, "desired" | "inputs" | "privateValues">;
+  readonly cache: Pick<ClusterCache, "rollouts">;
+  readonly state: Pick<StateStore, "current" | "write">;
+  readonly quotes: WithheldQuotes;
+}
+
+const NO_MANIFESTS: readonly Manifest[] = [];
+
+/** Which of a stack's live values its outputs show, and the edits that are kept because they do not. */
+export class StackDisclosure {
+  readonly keeper: EditKeeper;
+  readonly #deps: Deps;
+
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.keeper = new EditKeeper({
+      ...deps,
+      isWithheld: (drift) => this.#propose({ drift }).withheld !== undefined,
+    });
+  }
+
+  /** The rule for the active revision. */
+  get rule(): DisclosureRule {
+    const { setup, source } = this.#deps;
+    const manifests = source.desired?.manifests ?? NO_MANIFESTS;
+    return setup.workingSet.call(createRule, this.#deps, manifests, source.inputs.activeOptions);
+  }
+
+  /** A drift as a pull request may have it. */
+  propose(planned: Parameters<typeof toProposedDrift>[0]): ProposedDrift {
+    const proposed = this.#propose(planned);
+    const edit = proposed.withheld && this.keeper.idOf(planned.drift);
+    return edit === undefined ? proposed : { ...proposed, edit };
+  }
+
+  /** Why a recognized secret or a setting keeps a drift's values out of Git. */
+  findPrivateReason(drift: KeptDrift): UnadoptedReason | undefined {
+    const { setup, source } = this.#deps;
+    // A proposal is masked when it is stored, and the mask must not be committed after a restart.
+    if (JSON.stringify([drift.path, drift.live]).includes(SECRET_MASK)) return "credential";
+    const reason = source.privateValues.findPrivateReason(drift);
+    return reason ?? (setup.config.reports.values === false ? "values-off" : undefined);
+  }
+
+  /** Keeps the withheld values of a plan and of the kept edits out of the stack's messages. */
+  withholdQuotes({ active }: Plan): void {
+    const drifts = [
+      ...active.flatMap((each) => each.drifts.map(({ drift }) => drift)),
+      ...this.keeper.edits.flatMap((each) => each.drifts),
+    ];
+    this.#deps.quotes.replace(
+      new Set(drifts.flatMap((drift) => [...this.rule.showDrift(drift).withheld])),
+    );
+  }
+
+  #propose(planned: Parameters<typeof toProposedDrift>[0]): ProposedDrift {
+    return toProposedDrift(planned, this.findPrivateReason(planned.drift), this.rule);
+  }
+}
+
+function createRule(
+  { cache, setup }: Deps,
+  manifests: readonly Manifest[],
+  inputs: InputOptions,
+): DisclosureRule {
+  const { reports } = setup.config;
+  return new DisclosureRule({
+    showsAll: reports.values === true || setup.hasUsersRights === true,
+    safeNames: reports.safeNames ?? [],
+    manifests,
+    liveInputs: listLiveInputs(setup.config, inputs),
+    typedFieldsOf: (id) => cache.rollouts?.get(objectKey(id))?.facts.typedFields,
+  });
+}
+
+/** The variables and Helm values that neither the stack's settings nor an ancestor's manifests have. */
+function listLiveInputs(
+  { helm, parent, substitute }: StackConfig,
+  { helm: merged, variables }: InputOptions,
+): readonly string[] {
+  const inGit = (parent?.dataObjects ?? []).map(({ data }) => data);
+  const declared = scalarStringsOf([helm.values, substitute?.vars ?? {}, inGit]).join("\n");
+  const values = (variables?.ok === true && variables.value?.values) || {};
+  return scalarStringsOf([merged.values, values]).filter((text) => !declared.includes(text));
+}

@@ -1,0 +1,27 @@
+import { KnownSecrets } from "../../manifests/inputs/known-secrets.ts";
+import { WITHHELD } from "./free-text.ts";
+
+/** It may be a word of any sentence, so it is withheld only where a message puts it in quotes. */
+const PLAIN_WORD = /^[A-Za-z][a-z]{0,13}\.?$/;
+
+/** Removes withheld values from messages. A server, a kubelet or an operator often quotes what it rejects. */
+export class WithheldQuotes {
+  #texts: ReadonlySet<string> = new Set();
+  #known: KnownSecrets | undefined;
+
+  /** @param texts All that is withheld at present. */
+  replace(texts: ReadonlySet<string>): void {
+    if (texts.size === this.#texts.size && [...texts].every((each) => this.#texts.has(each)))
+      return;
+    const forms = [...texts].flatMap((each) =>
+      PLAIN_WORD.test(each) ? [`"${each}"`, `'${each}'`] : each,
+    );
+    this.#texts = texts;
+    this.#known = new KnownSecrets();
+    this.#known.addValues("", new Set(forms));
+  }
+
+  mask(message: string): string {
+    return this.#known?.maskMessage(message, WITHHELD) ?? message;
+  }
+}
