@@ -1,5 +1,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { DisclosureRule } from "../../src/core/drift/disclosure/rule.ts";
 import type { Json } from "../../src/core/model/object/json.ts";
 import { driftReportSchema } from "../../src/core/report/documents/drift-report.ts";
 import { describeDrift } from "../../src/core/report/entries/drift.ts";
@@ -8,6 +9,8 @@ import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../src/core/report/queue.ts";
 import { graphOf } from "../support/documents/report-builder.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
+
+const SHOWS_ALL = new DisclosureRule({ showsAll: true });
 
 const SECRET = "hunter2-0123456789";
 
@@ -42,7 +45,7 @@ function filesOf(decision: ReportDecision): ReadonlyMap<string, string> {
 
 /** Renders all output about one drift: the status, both report files and the commit message. */
 function renderAllOutput(drift: Parameters<typeof describeDrift>[0]): string {
-  const status = describeDrift(drift, { action: "reverted" });
+  const status = describeDrift(drift, { action: "reverted" }, SHOWS_ALL);
   const decision = planReport({ ...baseInput, previous: undefined, drifts: [status] });
   const reportTexts =
     decision.kind === "commit" ? [...decision.files.values(), decision.message] : ["none"];
@@ -110,7 +113,11 @@ test("a report matches its schema, does not depend on the order of detection, an
   fc.assert(
     fc.property(driftFields, (fieldChanges) => {
       const drifts = fieldChanges.map((each) =>
-        describeDrift({ ...DRIFT_DEFAULTS, ...each, id, desired: 1 }, { action: "observed" }),
+        describeDrift(
+          { ...DRIFT_DEFAULTS, ...each, id, desired: 1 },
+          { action: "observed" },
+          SHOWS_ALL,
+        ),
       );
       const input = { ...baseInput, previous: undefined };
       const files = filesOf(planReport({ ...input, drifts }));

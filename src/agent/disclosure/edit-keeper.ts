@@ -1,4 +1,3 @@
-import { findRenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
 import { formatEditId } from "../../core/drift/disclosure/edit-id.ts";
 import {
   holdsSecretValue,
@@ -10,7 +9,7 @@ import type { Drift } from "../../core/drift/drift.ts";
 import { groupIntoEdits, mayBeManual } from "../../core/drift/edits.ts";
 import { isPartOfEdit } from "../../core/drift/proposals/candidates.ts";
 import { driftIdentity, editIdentity } from "../../core/drift/proposals/proposal.ts";
-import type { Manifest, Warning } from "../../core/manifests/manifest.ts";
+import type { Warning } from "../../core/manifests/manifest.ts";
 import { withMissingRule } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
@@ -36,14 +35,14 @@ interface Deps {
 }
 
 /** The newest edit with each drift, by `driftIdentity`. */
-const indexDrifts = memoize(
-  (edits: readonly WithheldEdit[]): ReadonlyMap<string, WithheldEdit> =>
-    new Map(edits.flatMap((edit) => edit.drifts.map((drift) => [driftIdentity(drift), edit]))),
-);
+function indexDrifts(edits: readonly WithheldEdit[]): ReadonlyMap<string, WithheldEdit> {
+  return new Map(edits.flatMap((edit) => edit.drifts.map((drift) => [driftIdentity(drift), edit])));
+}
 
 /** Keeps a stack's withheld edits in a Secret, until `reports.offer` has passed since they were last live. */
 export class EditKeeper {
   readonly #deps: Deps;
+  readonly #indexDrifts = memoize(indexDrifts);
   /** Oldest first. */
   #edits = NONE;
   /** What the Secret has. `undefined` until it is read. */
@@ -71,19 +70,11 @@ export class EditKeeper {
     return [{ where: "reports.offer", what }];
   }
 
-  /** The id of the stored edit that has a drift's values. */
+  /** The id of the edit that has a drift's values. */
   idOf(drift: KeptDrift): string | undefined {
-    if (this.#stored === undefined || this.#stored.length === 0) return undefined;
-    const edit = indexDrifts(this.#stored).get(driftIdentity(drift));
+    if (this.#edits === NONE) return undefined;
+    const edit = this.#indexDrifts(this.#edits).get(driftIdentity(drift));
     return edit && this.#deps.isWithheld(drift) ? edit.id : undefined;
-  }
-
-  /** Whether the manifests have all values of an edit, as after `lockstep adopt --edit`. */
-  isInGit(id: string, manifests: readonly Manifest[]): boolean {
-    const edit = this.#edits.find((each) => each.id === id);
-    return (
-      edit?.drifts.every((drift) => findRenderedField(manifests, drift) === "already") === true
-    );
   }
 
   /**
@@ -166,7 +157,7 @@ export class EditKeeper {
   /** Extends the time of the edits that are live, and drops those whose time has ended. */
   #renew(found: readonly PlannedDrift[]): void {
     if (this.#edits === NONE) return;
-    const index = indexDrifts(this.#edits);
+    const index = this.#indexDrifts(this.#edits);
     const live = new Set(found.map(({ drift }) => index.get(driftIdentity(drift))));
     const next = this.#edits.flatMap((edit) => {
       if (live.has(edit) && edit.untilMs < this.#endOfOffer(0)) {

@@ -1,8 +1,10 @@
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
+import { isCommitted } from "../../core/drift/disclosure/withheld-edits.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
+import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
@@ -18,6 +20,7 @@ import type { StackDifferences } from "../../core/report/documents/difference.ts
 import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import { findConfirmingStack } from "../children/prune-totals.ts";
+import { readWithheldEdits } from "../disclosure/edit-secret.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -161,8 +164,15 @@ async function runPreviewPass(stack: Reconciler): Promise<Pick<PassOutcome, "sta
 export async function findDifferences(stack: Reconciler): Promise<StackDifferences> {
   const storedStatus = await stack.state.readStatus();
   const preview = await previewStack(stack);
-  const drift = (storedStatus?.drift ?? []).filter(
-    ({ id, path, live }) => !isAdopted(stack, id, { path, live: live ?? undefined }),
+  const stored = storedStatus?.drift ?? [];
+  const kept = stored.some(({ edit }) => edit !== undefined)
+    ? await readWithheldEdits(stack.setup).catch(tolerate(ClusterError, "forbidden"))
+    : [];
+  const manifests = stack.source.desired?.manifests ?? [];
+  const drift = stored.filter(({ edit, id, path, live }) =>
+    edit === undefined
+      ? !isAdopted(stack, id, { path, live: live ?? undefined })
+      : !isCommitted(kept ?? [], edit, manifests),
   );
   return describeDifferences(preview, storedStatus && { ...storedStatus, drift });
 }

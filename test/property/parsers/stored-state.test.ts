@@ -8,6 +8,7 @@ import { parseAnnouncement } from "../../../src/core/plan/model/announcement.ts"
 import { parseMarker, renderMarker } from "../../../src/agent/previews/marker.ts";
 import { parseInputHistory } from "../../../src/agent/source/input-history.ts";
 import { decodeRelease, encodeRelease } from "../../../src/agent/source/release/helm-storage.ts";
+import { parseWithheldEdits } from "../../../src/core/drift/disclosure/withheld-edits.ts";
 import { EMPTY_PULL_REQUEST_RECORD } from "../../../src/core/drift/proposals/proposal.ts";
 import { parseProposals, serializeProposals } from "../../../src/core/drift/proposals/storage.ts";
 import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
@@ -65,6 +66,10 @@ import { DEEP_LISTS } from "./inputs.ts";
 const ID = "Deployment.apps/shop/web";
 const PULL_REQUEST = { number: 7, url: "https://git.example/pulls/7" };
 
+const WITHHELD_EDITS = JSON.stringify([
+  { id: "shop-3f9a2c1b", drifts: [proposedDrift("x", { live: 5 })], isManual: true, untilMs: 1 },
+]);
+
 /** The JSON text, with deep lists in place of the live value of its first drift. */
 function withDeepValue(text: string): string {
   return text.replace(/"live": ?5/, `"live":${DEEP_LISTS}`);
@@ -102,6 +107,14 @@ const STATUS = renderStatusText(
     rollback: ROLLBACK,
   }),
 );
+
+describeParser<readonly unknown[]>("the withheld edits", {
+  parse: parseWithheldEdits,
+  isRejection: (edits) => edits.length === 0,
+  write: (edits) => JSON.stringify(edits),
+  samples: [WITHHELD_EDITS],
+  worstCases: [withDeepValue(WITHHELD_EDITS)],
+});
 
 describeParser("the stored status", {
   parse: readStatus,

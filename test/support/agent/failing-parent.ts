@@ -40,7 +40,7 @@ export async function runFailingParent(
   const onFailure = { pullRequest: true, rollback: true, after: "30s" };
   const agent = await runParent(
     files,
-    { onFailure, reports: { pullRequest: FORGE }, ...settings },
+    { onFailure, reports: { pullRequest: FORGE, safeNames: ["x", "w"] }, ...settings },
     manager,
   );
   return {

@@ -7,10 +7,14 @@ import type { FakeReportBranch } from "./fake-report-branch.ts";
 /** The path of the fake stack's JSON report. */
 export const JSON_FILE = "drift-reports/demo/shop.json";
 
-/** One reverted drift for each ConfigMap name. */
+/** One reverted drift for each ConfigMap name. Its value is harmless, because Git has it. */
 export function revertedDrifts(...names: readonly string[]): readonly DriftStatus[] {
   return names.map((name) =>
-    driftStatus(`ConfigMap/shop/${name}`, { path: "/data/x", live: redactStored(name) }),
+    driftStatus(`ConfigMap/shop/${name}`, {
+      path: "/data/x",
+      desired: redactStored(`${name} 1`),
+      live: redactStored(name),
+    }),
   );
 }
 

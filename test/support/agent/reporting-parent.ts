@@ -64,7 +64,7 @@ export async function runReportingParent(
   }
   connectOutputs(firstReplica);
   prepare(firstReplica);
-  const reports = { pullRequest: PULL_REQUEST };
+  const reports = { pullRequest: PULL_REQUEST, safeNames: ["x"] };
   const agent = await runParent(files, { reports, children: CHILDREN, ...settings }, firstReplica);
   return {
     ...agent,

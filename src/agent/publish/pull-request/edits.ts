@@ -1,4 +1,5 @@
 import { type Adoption, findCause, isSettledByGit } from "../../../core/drift/adopt/adoption.ts";
+import { isCommitted } from "../../../core/drift/disclosure/withheld-edits.ts";
 import { isByProgram } from "../../../core/drift/edits.ts";
 import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
 import {
@@ -125,10 +126,11 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
     const undone = await findUndone(proposals, stack, state.undoneCommits);
     for (const each of edits) {
       const edit = judgeEdit({ ...each, undoes: undone.get(each.proposal) }, adoption);
-      const isCommitted = each.drifts.some(
-        (drift) => drift.edit && disclosure.keeper.isInGit(drift.edit, desired.manifests),
+      const wasAdopted = each.drifts.some(
+        (drift) =>
+          drift.edit && isCommitted(disclosure.keeper.edits, drift.edit, desired.manifests),
       );
-      if (edit === undefined || isCommitted) settled.add(editIdentity(each.proposal));
+      if (edit === undefined || wasAdopted) settled.add(editIdentity(each.proposal));
       else if (!isOverlapping || !edit.isOffered) shown.set(each.proposal, edit);
     }
   }

@@ -1,10 +1,12 @@
 // The edits whose values no output shows. They are kept in a Secret, because a revert destroys the only other copy.
 
 import { z } from "zod";
+import type { Manifest } from "../../manifests/manifest.ts";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { kindKey, type ObjectRef } from "../../model/object/object-id.ts";
+import { findRenderedField } from "../adopt/built/render-comparison.ts";
 import type { Drift } from "../drift.ts";
 
 /** What is needed to write a field into Git. */
@@ -41,6 +43,16 @@ export function editsSecretRef(stack: string, namespace: string): ObjectRef {
 /** Whether the revert of a drift loses a value of a Secret. */
 export function holdsSecretValue({ id, live }: KeptDrift): boolean {
   return kindKey(id) === "Secret" && live !== undefined;
+}
+
+/** Whether the manifests have all values of an edit, as after `lockstep adopt --edit`. */
+export function isCommitted(
+  edits: readonly WithheldEdit[],
+  id: string,
+  manifests: readonly Manifest[],
+): boolean {
+  const edit = edits.find((each) => each.id === id);
+  return edit?.drifts.every((drift) => findRenderedField(manifests, drift) === "already") === true;
 }
 
 /** The edits that fit into the Secret, in their order. People's go first, and newer ones before older ones. */

@@ -183,7 +183,7 @@ export function assessProgress(
     repairCause ??
     unsettled
       .filter((each) => blameOf(each) === "blamed")
-      .map((each) => explainFailure(each, results))
+      .map((each) => explainFailure(each, results, status))
       .find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
@@ -193,11 +193,13 @@ export function assessProgress(
 function explainFailure(
   object: ObjectStatus,
   results: ReadonlyMap<string, StepResult>,
+  { refusals }: StackStatus,
 ): string | undefined {
   const { id, phase, action, cause, conditions } = object;
   const result = results.get(id);
   if (result?.kind === "refused" && result.error.retry !== "after-wait") {
-    return prefixWithId(id, result.error.message);
+    // The status has the server's message without the secrets and withheld values that it quotes.
+    return prefixWithId(id, refusals.find((each) => each.id === id)?.message ?? result.error.code);
   }
   // Do not report a stall while a restart for a changed Secret or ConfigMap is due, because the restart may
   // fix it.

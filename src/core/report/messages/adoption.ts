@@ -37,11 +37,10 @@ const SENTENCES: Readonly<Record<UnadoptedReason, string>> = {
     "the edit that sets this field would also change other fields or objects: make it by hand if you want that",
   "render-failed": "the overlay or chart could not be rendered: run lockstep validate",
   "search-limit": "the time limit for trial renders was reached: adopt the other changes first",
-  masked: "the value is over 8 KiB, or replaces a credential, so no pull request has it",
+  masked: "the value is over 8 KiB, or replaces a credential: adopt it in your checkout",
   withheld:
-    "the value may be a secret, so it is withheld; reports.safeNames lists those that are not",
-  credential:
-    "the value looks like a credential, and stays out of Git: store it in a Secret instead",
+    "the value is not known to be harmless: list its name in reports.safeNames if that never holds a secret",
+  credential: "the value holds a credential, which stays out of Git: store it in a Secret instead",
   "values-off":
     "reports.values is false: run lockstep drift to see the value, and lockstep adopt to keep it",
   encrypted:

@@ -1,4 +1,4 @@
-import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
+import { type DisclosureRule, WITHOUT_GIT } from "../../drift/disclosure/rule.ts";
 import type { Drift } from "../../drift/drift.ts";
 import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
@@ -81,7 +81,7 @@ export interface PassSummaryInput {
    * Git.
    */
   readonly secrets?: SecretValues;
-  readonly rule: DisclosureRule;
+  readonly rule?: DisclosureRule;
   /** The id of the withheld edit that has a drift's values. */
   readonly editOf?: (drift: Drift) => string | undefined;
   /** The newest commit of the source, even if it was rejected. */
@@ -192,7 +192,10 @@ function summarizeStack(
   };
 }
 
-function maskFight(fight: FightStatus, { rule, secrets }: PassSummaryInput): FightStatus {
+function maskFight(
+  fight: FightStatus,
+  { rule = WITHOUT_GIT, secrets }: PassSummaryInput,
+): FightStatus {
   // `allow` suggests rules that quote the path, so it is dropped if the path had to be masked.
   const { allow: _, ...otherFields } = fight;
   const masked = secrets?.maskPath(fight.path) ?? fight.path;
@@ -384,7 +387,7 @@ function driftsOf(
     const describedDrift = describeDrift(
       maskedDrift.drift,
       { ...maskedDrift, action, edit },
-      pass.rule,
+      pass.rule ?? WITHOUT_GIT,
     );
     const restartedPods = action === "reverted" && planned.rollsPods === true;
     const drift: DriftStatus = restartedPods

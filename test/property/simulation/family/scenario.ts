@@ -144,7 +144,8 @@ export class FamilyScenario {
     // No gate can stop a write that is on its way.
     if (live === undefined || (isDelete && slowWrites.size > 0)) return;
     this.#world.note(`a user ${isDelete ? "deletes" : "edits"} ${key}`);
-    const patch = { [isWorkload(member) ? "spec" : "data"]: { setting: "by-hand" } };
+    // A withheld value would add requests, and so change the history that each seed stands for.
+    const patch = { [isWorkload(member) ? "spec" : "data"]: { setting: "off" } };
     this.#world.change(key, isDelete ? undefined : editObject(live, "kubectl-edit", patch));
   }
 

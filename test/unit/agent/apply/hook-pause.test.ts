@@ -26,7 +26,7 @@ const UNFINISHED = { spec: { suspend: true } };
 const STOP = hookJob("stop", helmHook("pre-upgrade"), UNFINISHED);
 const OTHER = configMapManifest("other", { version: "1" });
 const PULL_REQUESTS = [
-  "reports: { people: [admin], pullRequest: { forge: gitea, tokenFile: token } }",
+  "reports: { people: [admin], values: true, pullRequest: { forge: gitea, tokenFile: token } }",
 ];
 const EDIT = { data: { version: "edited" } };
 

@@ -47,30 +47,30 @@ test("a revert is reported without its value if a Secret cannot be read", async 
 test("new edits are withheld until a retry has read the Secret", async () => {
   const stack = await openStack("observe");
   failReads(stack, new ClusterError("throttled", "busy"));
-  stack.edit(NOTES, { data: { a: VALUE, b: "harmless" } });
+  stack.edit(NOTES, { data: { a: VALUE, b: "debug" } });
   await stack.settle();
   expect(liveValues(stack)).toEqual(["(secret)", "(secret)"]);
 
   stack.cluster.onRequest = () => undefined;
   stack.cluster.requests.length = 0;
   await stack.settle();
-  expect(liveValues(stack)).toEqual(["(secret)", "harmless"]);
+  expect(liveValues(stack)).toEqual(["(secret)", "debug"]);
   expect(stack.cluster.requests.filter((line) => line === READ)).toHaveLength(1);
 });
 
 test("a Secret that the agent may not read withholds nothing", async () => {
   const stack = await openStack("observe");
   failReads(stack, new ClusterError("forbidden", DENIAL));
-  stack.edit(NOTES, { data: { a: "harmless" } });
+  stack.edit(NOTES, { data: { a: "debug" } });
   await stack.settle();
-  expect(liveValues(stack)).toEqual(["harmless"]);
+  expect(liveValues(stack)).toEqual(["debug"]);
 });
 
 test("a Secret is read although the list of Secrets has a transient error", async () => {
   const stack = await openStack("observe");
   stack.cluster.listErrorCode = "unreachable";
   stack.cluster.unlistableKinds.add("Secret");
-  stack.edit(NOTES, { data: { a: VALUE, b: "harmless" } });
+  stack.edit(NOTES, { data: { a: VALUE, b: "debug" } });
   await stack.settle();
-  expect(liveValues(stack)).toEqual(["(secret)", "harmless"]);
+  expect(liveValues(stack)).toEqual(["(secret)", "debug"]);
 });

@@ -17,7 +17,7 @@ async function runWithHotfix() {
 test("environment variables that a hot-fix adds are proposed in their live order", async () => {
   const agent = await runParentWithStatefulSets({ [WEB_FILE]: workload("web", "1.0.0") });
   await agent.hotfix("web/web");
-  const env = ["HOST", "DEBUG", "API_URL"].map((name) => ({ name, value: "x" }));
+  const env = ["HOST", "DEBUG", "API_URL"].map((name) => ({ name, value: "on" }));
   const containers = [{ name: "main", image: "example/web:1.0.0", env }];
   await agent.edit("web/web", { spec: { template: { spec: { containers } } } });
   expect(JSON.parse(agent.proposed()[WEB_FILE]).spec.template.spec.containers).toEqual(containers);

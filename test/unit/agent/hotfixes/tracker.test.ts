@@ -17,7 +17,8 @@ const HOTFIX_ANNOTATION = "lockstep.dev/hotfix";
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-const PULL_REQUEST_CONFIG = "reports: { pullRequest: { forge: gitea, tokenFile: token } }";
+const PULL_REQUEST_CONFIG =
+  "reports: { safeNames: [x, w], pullRequest: { forge: gitea, tokenFile: token } }";
 
 function manifest(name: string, data: JsonObject): string {
   const lines = Object.entries(data).map(([key, value]) => `  ${key}: ${JSON.stringify(value)}\n`);

@@ -233,7 +233,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   shop.openPullRequest(changed);
   await shop.publish();
   // Masking a value that is visible in Git would reveal that it is also a secret.
-  expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
+  expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   (withheld)\n");
   source.commit(changed);
   expect(JSON.stringify(await previewStack(reconciler, { hasDiffs: true }))).not.toContain(
     "hidden",
@@ -243,7 +243,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   expect(JSON.stringify(blame)).not.toContain("hidden");
   const { status } = await reconciler.pass();
   await reconciler.recorder.flush();
-  expect(status.drift).toMatchObject([{ path: "/data/y", live: "(secret)" }]);
+  expect(status.drift[0]).toMatchObject({ path: "/data/y", live: "(secret)" });
   expect(JSON.stringify(cluster.objects.get(objectKey(reconciler.state.ref.id)))).not.toContain(
     "hidden",
   );

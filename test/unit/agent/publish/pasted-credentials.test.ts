@@ -21,7 +21,7 @@ async function publishEdit(patch: JsonObject, manager = "kubectl-edit", valueInG
     close: async () => undefined,
   };
   const fake = openFakeStack({
-    config: ["reports: { pullRequest: { forge: gitea, tokenFile: token } }"],
+    config: ["reports: { values: true, pullRequest: { forge: gitea, tokenFile: token } }"],
     ports: { pullRequests: pulls, receivers: [receiver] },
     // Nothing uses the credentials before the edit, so they are read only on demand.
     credentials: { known, refresh: async () => known.add([TOKEN, "admin"]) },

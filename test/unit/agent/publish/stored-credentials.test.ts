@@ -18,12 +18,13 @@ stringData: { url: pasted-from-db }
 
 const [ENTRY] = revertedDrifts("a");
 /**
- * Entries as an earlier release stored them: a password, a value of a Secret, and a harmless value.
+ * Entries as an earlier release stored them: a password, a value of a Secret, an unknown value and a harmless one.
  */
 const LEGACY_ENTRIES = [
   { ...ENTRY, path: "/spec/env/[name=DB_PASSWORD]/value", live: "typed-by-hand" },
   { ...ENTRY, path: "/data/x", live: "pasted-from-db" },
-  { ...ENTRY, path: "/data/y", live: "harmless" },
+  { ...ENTRY, path: "/data/pepper", live: "Summer2027" },
+  { ...ENTRY, path: "/data/y", live: "verbose" },
 ];
 
 async function runOnce(fake: FakeStack): Promise<void> {
@@ -59,10 +60,12 @@ test("credentials that an earlier release stored are left out of the pushed repo
   await runOnce(fake);
 
   // `none` means that the last pass found no drift. The entries of the report follow.
-  expect(summarizeStoredReport(fake.reportBranch)).toBe("none: a reverted, a reverted, a reverted");
-  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(summarizeStoredReport(fake.reportBranch)).toBe(
+    `none: ${LEGACY_ENTRIES.map(() => "a reverted").join(", ")}`,
+  );
+  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["verbose"]);
   expect(valuesIn(JSON.stringify((await fake.reconciler.state.read()).content))).toEqual([
-    "harmless",
+    "verbose",
   ]);
 });
 
@@ -77,11 +80,11 @@ test("credentials in an earlier release's report on the branch are left out of t
   fake.reconciler.readers.reports.publish(revertedDrifts("other"));
   await fake.reconciler.readers.reports.commitQueued();
 
-  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["verbose"]);
 });
 
 test("a secret that becomes known later is left out of the earlier edits", async () => {
-  const fake = openFakeStack({ config: ["reports: { every: 1s }"] });
+  const fake = openFakeStack({ config: ["reports: { every: 1s, values: true }"] });
   const { clock, cluster, reportBranch, source } = fake;
   async function edit(value: string): Promise<string> {
     await clock.advance(5_000);
@@ -97,9 +100,9 @@ test("a secret that becomes known later is left out of the earlier edits", async
   source.commit({ ...files, "db.yaml": SECRET });
   await clock.advance(120_000);
 
-  const text = await edit("harmless");
+  const text = await edit("verbose");
 
   expect(text).toContain("## Earlier edits");
-  expect(valuesIn(text)).toEqual(["harmless"]);
+  expect(valuesIn(text)).toEqual(["verbose"]);
   expect(reportBranch.commits).toHaveLength(2);
 });

@@ -45,8 +45,9 @@ describe("nothing is left out:", () => {
 
   test("every label and annotation in the source is explained", () => {
     const keys = captures(source, /"((?:source\.)?lockstep\.dev\/[a-z-]+)"/g);
-    // That is the type of a Secret.
+    // These are types of Secrets.
     expect(keys.filter((key) => namesFoundBy(key).length === 0)).toEqual([
+      "lockstep.dev/edits",
       "lockstep.dev/revisions",
     ]);
   });

@@ -15,7 +15,6 @@ test("by default, report commits use the agent's name and have no trailers or si
     path: "drift-reports",
     branch: "lockstep/demo/shop",
     everyMs: 300_000,
-    values: true,
     // How long a reverted manual edit stays in the pull request.
     proposalMs: 604_800_000,
     // Extra field managers that count as users' tools.

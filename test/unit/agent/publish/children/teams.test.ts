@@ -80,7 +80,7 @@ test("the shared pull request names its children, whose status and message link 
 });
 
 test("with perChild, each child that drifts gets its own pull request, based on the newest commit", async () => {
-  const reports = { pullRequest: { ...PULL_REQUEST, perChild: true } };
+  const reports = { pullRequest: { ...PULL_REQUEST, perChild: true }, safeNames: ["x"] };
   const agent = await runReportingParent(apps("1"), { reports });
   const base = await agent.push({ "README.md": "touches no child" });
   for (const name of ["pay-api", "search"]) agent.edit(`${name}/a`, "edited");

@@ -62,8 +62,8 @@ async function runShop(files: Record<string, string> = {}) {
 describe("an edit", () => {
   test("is proposed with its removal", async () => {
     const shop = await runShop();
-    await shop.edit({ x: null, z: "new" });
-    expect(shop.proposedData()).toEqual({ y: "1", z: "new" });
+    await shop.edit({ x: null, z: "3" });
+    expect(shop.proposedData()).toEqual({ y: "1", z: "3" });
   });
 
   test("is only listed if one of its fields cannot be proposed, and does not hold back another", async () => {
@@ -79,7 +79,7 @@ describe("an edit", () => {
       "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: b }\ndata: { x: a, y: !!str b }\n";
     const shop = await runShop({ "b.yaml": text });
     const live = shop.cluster.objects.get(keyFrom("ConfigMap/shop/b"));
-    shop.cluster.put(editObject(live, "kubectl-edit", { data: { x: "c", y: "d" } }));
+    shop.cluster.put(editObject(live, "kubectl-edit", { data: { x: "1", y: "2" } }));
     await shop.wait();
     expect(shop.forge.pulls[0]?.body).toContain("A YAML tag");
     expect(shop.forge.branchTip?.files.size).toBe(0);

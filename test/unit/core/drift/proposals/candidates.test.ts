@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { DisclosureRule } from "../../../../../src/core/drift/disclosure/rule.ts";
 import {
   isPartOfEdit,
   toProposedDrift,
@@ -8,7 +9,11 @@ import { proposedDrift } from "../../../../support/documents/proposal-builder.ts
 const URL = "https://bot:hunter2@host";
 
 function propose(drift: object) {
-  return toProposedDrift({ drift: { ...proposedDrift("x"), at: "", ...drift } }, undefined);
+  return toProposedDrift(
+    { drift: { ...proposedDrift("x"), at: "", ...drift } },
+    undefined,
+    new DisclosureRule({ showsAll: true }),
+  );
 }
 
 test.each<[string, object, string | undefined]>([

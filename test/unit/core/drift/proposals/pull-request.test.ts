@@ -106,7 +106,7 @@ describe("the texts of a pull request", () => {
       -     name: db
       \`\`\`
 
-      > The value holds a credential, which is never written into Git: store it in a Secret instead (see \`shop/web.yaml:3\`).
+      > The value holds a credential, which stays out of Git: store it in a Secret instead (see \`shop/web.yaml:3\`).
 
       ## What to do
 

@@ -3,6 +3,7 @@ import { renderDifferences } from "../../../../../src/cli/commands/drift.ts";
 import { listFindings } from "../../../../../src/cli/status/findings.ts";
 import { paintLines } from "../../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
+import { DisclosureRule } from "../../../../../src/core/drift/disclosure/rule.ts";
 import type { Drift } from "../../../../../src/core/drift/drift.ts";
 import {
   hideValues,
@@ -32,6 +33,7 @@ function changed(desired: Json, live: Json, overrides: Partial<Drift> = {}): Dri
   return describeDrift(
     { id, class: "changed", path: "/data/conf", desired, live, ...writer, ...overrides },
     { action: "reverted" },
+    new DisclosureRule({ showsAll: true }),
   );
 }
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { WITHOUT_GIT } from "../../../../../src/core/drift/disclosure/rule.ts";
 import { maskCredentials } from "../../../../../src/core/model/base/masking.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
@@ -148,7 +149,7 @@ test("credentials in a path are masked although the JSON Pointer escapes the URL
     attribution: "recorded",
     sharedWith: [],
   } as const;
-  const { path } = describeDrift(drift, { action: "reverted" });
+  const { path } = describeDrift(drift, { action: "reverted" }, WITHOUT_GIT);
   expect(path).toBe("/data/https:~1~1(credentials)@host~1a~0b");
 });
 
@@ -168,6 +169,7 @@ test("a drift's status entry masks credentials in its path and truncates the man
       sharedWith: [],
     },
     { action: "reverted" },
+    WITHOUT_GIT,
   );
   expect([
     status.id,
