@@ -386,6 +386,9 @@ const stack = section({
     ignoreMac: optionalFlag.describe(
       "If true, accepts files whose unencrypted parts were edited without sops, as Flux does.",
     ),
+    shareWithTenants: optionalFlag.describe(
+      "If true, tenants below can decrypt any file, even another team's.",
+    ),
   }).optional(),
   substitute: substituteConfig.optional(),
   serviceAccount: serviceAccountConfig
