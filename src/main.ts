@@ -40,6 +40,7 @@ import { createMetrics } from "./adapters/metrics/metrics.ts";
 import { createReceivers } from "./adapters/notifications/receiver.ts";
 import { openPageClient } from "./adapters/page/client.ts";
 import { openArtifactOrRepository } from "./adapters/render/artifact/opener.ts";
+import { previewRenderers } from "./adapters/render/previews.ts";
 import { openCloneCache } from "./adapters/render/process/clone-cache.ts";
 import { abortRenders } from "./adapters/render/process/exit-handlers.ts";
 import { CredentialHelpers } from "./adapters/render/remote/credential-helpers.ts";
@@ -425,8 +426,7 @@ function openPreviewPorts(request: OpenStackOptions, forge: PullRequestConfig): 
     // untrusted even if it is signed.
     openSource: (each) =>
       previewSourcePool.open({ ...each.source, verify: undefined }, isolatedOptions(each)),
-    openRenderers: (each) =>
-      openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
+    openRenderers: previewRenderers(isolatedOptions, () => stacks?.current.all ?? [], process.env),
   };
 }
 

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { PROFILES, profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { isOwnSecret, keyLimitOf } from "../../core/config/children/tenants.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { findDependencySecret } from "../../core/config/secret-refs.ts";
 import type {
@@ -30,6 +31,7 @@ import { ChartPuller } from "./remote/chart-puller.ts";
 import { Downloader } from "./remote/downloader.ts";
 import { Downloads } from "./remote/downloads.ts";
 import { IndexCache } from "./remote/index-cache.ts";
+import { LoginLimit, type PreviewedRepositories } from "./remote/login-limit.ts";
 import { resolveUnpinned } from "./remote/remote-inputs.ts";
 import { Repositories } from "./remote/repositories.ts";
 import { readsSubmodules, Submodules } from "./remote/submodules.ts";
@@ -46,7 +48,8 @@ const SHARED_MEMORY = "/dev/shm";
 const COMMAND_INDEXES = new IndexCache();
 
 interface RendererOptions extends SourceOptions {
-  readonly isUnmerged?: boolean;
+  /** Set for the previews of pull requests. */
+  readonly previews?: PreviewedRepositories;
   readonly isOffline?: boolean | undefined;
   readonly resolveHost?: HostResolver;
   readonly indexCache?: IndexCache;
@@ -68,21 +71,22 @@ export function openRenderers(
   const { recordCredentials, credentialHelpers } = options;
   const host = hostOf(workDir, variables, timeoutMs);
   const sops = openSops(stack, host, options);
-  const cache = new DownloadCache(join(workDir, "downloads"));
+  const loginLimit = new LoginLimit(stack, options.previews);
   function openRemotes(
     remotes: RemoteSettings,
     chart?: SecretRefs & Pick<PublishedChart, "repository" | "insecure">,
   ): { access: RemoteAccess; downloads: Downloads } {
     const server = chart && serverSettingsOf("helm.chart", chart.repository, chart, options);
     const access = new RemoteAccess(
-      { ...remotes, server, recordCredentials, credentialHelpers },
+      { ...remotes, server, loginLimit, recordCredentials, credentialHelpers },
       configFolder,
       variables,
       options.resolveHost,
     );
-    const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, chart));
+    const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, loginLimit, chart));
     access.onDenied = options.onDeniedHost;
-    const scope = JSON.stringify([remotes, chart?.secretRef, chart?.certSecretRef]);
+    const logins = [loginLimit.scope, chart?.secretRef, chart?.certSecretRef];
+    const scope = JSON.stringify([remotes, logins]);
     const downloader = new Downloader(access, network, options.indexCache?.within(scope));
     const puller = new ChartPuller(HELM, host, access, downloader);
     return { access, downloads: new Downloads(access, downloader, fileCache, puller) };
@@ -95,7 +99,7 @@ export function openRenderers(
   }
   const { chart } = stack.helm;
   const trustOptions = { ...options, remotes: stack.remotes, variables };
-  const { repositories, attachSubmodules } = openRepositories(stack, options, access, cache);
+  const { repositories, attachSubmodules } = openRepositories(stack, options, access, loginLimit);
   const tools = {
     sops,
     builder: new Builder(host, sops),
@@ -162,7 +166,7 @@ function openRepositories(
   stack: StackConfig,
   options: RendererOptions,
   access: RemoteAccess,
-  cache: DownloadCache,
+  loginLimit: LoginLimit,
 ): Pick<Renderer, "attachSubmodules"> & { readonly repositories: Repositories } {
   // A remote base may have submodules, and a submodule is another repository.
   const attachSubmodules: Submodules["attach"] | undefined = readsSubmodules(stack)
@@ -170,40 +174,44 @@ function openRepositories(
     : undefined;
   const repositories = new Repositories({
     source: stack.source,
+    ownsSecret: isOwnSecret(stack, stack.source.secretRef),
+    loginLimit,
     sourceOptions: options,
     access,
-    cache,
+    cache: new DownloadCache(join(options.workDir, "downloads")),
     attachSubmodules,
   });
   const submodules = new Submodules({ ...options, stack, access, repositories });
   return { repositories, attachSubmodules };
 }
 
-function openSops(
-  { decryption }: StackConfig,
-  host: Host,
-  options: RendererOptions,
-): Pick<Sops, "decrypt"> {
-  // `isUnmerged` marks a pull request, whose files must not be decrypted.
-  if (options.isUnmerged === true && decryption !== undefined) return SOPS_PLACEHOLDERS;
+function openSops(stack: StackConfig, host: Host, options: RendererOptions): Pick<Sops, "decrypt"> {
+  const { decryption } = stack;
+  // A pull request's files must not be decrypted.
+  if (options.previews !== undefined && decryption !== undefined) return SOPS_PLACEHOLDERS;
   const ageKeyFile = decryption?.ageKeyFile && resolve(options.configFolder, decryption.ageKeyFile);
-  return new Sops(decryption && { ...decryption, ageKeyFile }, host, options);
+  const tenant = keyLimitOf(stack);
+  return new Sops(decryption && { ...decryption, ageKeyFile }, host, { ...options, tenant });
 }
 
 /**
  * The folder in which a stack caches downloads. The descendants of one top-level stack share a
- * folder if they have the same credentials, Secrets and allowed hosts. So no stack can read a file
+ * folder if they have the same logins, Secrets and allowed hosts. So no stack can read a file
  * that it could not download itself.
  */
 function downloadFolderOf(
   stack: StackConfig,
   workDir: string,
+  { scope }: LoginLimit,
   { secretRef, certSecretRef }: SecretRefs = {},
 ): string {
   const secretRefsKey =
     (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
   if (stack.parent === undefined && secretRefsKey === "") return join(workDir, "downloads");
-  const accessDigest = sha256Hex(JSON.stringify(stack.remotes) + secretRefsKey).slice(0, 32);
+  const accessDigest = sha256Hex(JSON.stringify(stack.remotes) + scope + secretRefsKey).slice(
+    0,
+    32,
+  );
   const rootWorkDir =
     stack.parent === undefined ? workDir : join(dirname(workDir), rootNameOf(stack));
   return join(rootWorkDir, `downloads-${accessDigest}`);

@@ -93,6 +93,8 @@ export interface StackConfig
 interface NormalisedStackKeys {
   /** Set for a child stack. Apart from the parent's `name`, its fields describe the child. */
   readonly parent?: ChildInfo;
+  /** Set for a child with other rights than its top-level stack, and for the stacks below it. */
+  readonly tenant?: Tenant | undefined;
   /** With `agent.auth`: set if `namespace` is only the default, so that rights apply in the agent's. */
   readonly lacksNamespace?: true | undefined;
   /** Set for a stack with `children.roots` and no `source.path`, and for the stacks below it. */
@@ -158,6 +160,14 @@ interface NormalisedStackKeys {
     | undefined;
   readonly secrets: RestartSettings;
   readonly reports: ReportsConfig;
+}
+
+/** What belongs to a child with rights of its own, and to its descendants with the same rights. */
+export interface Tenant {
+  /** `undefined` if only `allow.projects` limits them. */
+  readonly namespaces: readonly string[] | undefined;
+  /** The Secrets with keys or a Git login that their declarations name, as `namespace/name`. */
+  readonly secrets: readonly string[];
 }
 
 /**
@@ -265,6 +275,7 @@ export type ChildDefaults = Pick<
   | "onFailure"
   | "prune"
   | "source"
+  | "tenant"
 >;
 
 /** The settings that this stack's Flux or Argo CD children start from. See `ChildDefaults`. */
@@ -284,6 +295,7 @@ export function toolChildDefaultsOf(stack: StackConfig): ChildDefaults {
       onFailure: stack.onFailure,
       prune,
       source,
+      tenant: stack.tenant,
     }
   );
 }

@@ -249,4 +249,32 @@ describeReal("Previews on Gitea", () => {
     expect(html).toContain("**bold**");
     expect(html).not.toMatch(/mention|ref-issue|<img|<h1|>link</);
   }, 300_000);
+
+  test.concurrent("a pull request can upgrade a private base, and cannot read another private repository", async (context) => {
+    const { expect } = context;
+    const { gitea } = fixture();
+    const source = { allowHosts: [new URL(gitea.url).host] };
+    const shop = await openPreviewedStack(fixture(), {}, source);
+    context.onTestFinished(async () => shop.close());
+    async function overlayOf(repository: string, value: string) {
+      const files = {
+        "kustomization.yaml": `resources: [${value}.yaml]`,
+        [`${value}.yaml`]: manifestText(configMapManifest("base", { a: value })),
+      };
+      const commit = await gitea.admin.commitFiles(repository, { branch: "main", files });
+      const url = `${gitea.url}/${repository}.git?ref=${commit}`;
+      return { "shop/kustomization.yaml": `resources: ["${url}"]` };
+    }
+    const { path: bases } = await gitea.admin.makeRepository("bases", { private: true });
+    const { path: payroll } = await gitea.admin.makeRepository("payroll", { private: true });
+    const firstCommit = await shop.commit("main", await overlayOf(bases, "first"));
+    shop.start();
+    await shop.waitUntilInSync(firstCommit);
+    const upgrade = await shop.openPullRequest("upgrade", await overlayOf(bases, "second"));
+    expect(await shop.previewOf(upgrade)).toContain("+   second");
+    const other = await shop.openPullRequest("other", await overlayOf(payroll, "salaries"));
+    const text = await shop.previewOf(other);
+    expect(text).not.toContain("salaries");
+    expect(text).toContain("children.allow.repositories");
+  }, 300_000);
 });

@@ -7,10 +7,12 @@ import { onTestFinished } from "vitest";
 import { parseAllDocuments, stringify } from "yaml";
 import type { HostResolver } from "../../../src/adapters/render/remote/access.ts";
 import type { IndexCache } from "../../../src/adapters/render/remote/index-cache.ts";
+import type { PreviewedRepositories } from "../../../src/adapters/render/remote/login-limit.ts";
 import { openRenderers } from "../../../src/adapters/render/renderers.ts";
 import { selectSource } from "../../../src/agent/source/render/files.ts";
 import { renderFiles } from "../../../src/agent/source/render/outputs.ts";
 import { openSourceCache } from "../../../src/agent/source/render/source-cache.ts";
+import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import type { Warning } from "../../../src/core/manifests/manifest.ts";
 import type { Capabilities } from "../../../src/core/manifests/render/api-use.ts";
@@ -30,6 +32,8 @@ import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 export type Files = Readonly<Record<string, FakeEntry>>;
 
 interface Options {
+  /** The settings to render with, in place of those that the other options describe. */
+  readonly stack?: StackConfig;
   /** Further keys of `parent.tool`. */
   readonly tool?: object;
   /**
@@ -56,6 +60,7 @@ interface Options {
     readonly resolveHost?: HostResolver;
     readonly readSecret?: SecretReader;
     readonly indexCache?: IndexCache;
+    readonly previews?: PreviewedRepositories;
   };
 }
 
@@ -93,7 +98,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     JSON.stringify({ cluster: { name: "test", connect: "kubeconfig" }, stacks: [stackConfig] }),
     "test.yaml",
   );
-  const stack = parsed.ok ? parsed.value.config.stacks[0] : undefined;
+  const stack = options.stack ?? (parsed.ok ? parsed.value.config.stacks[0] : undefined);
   if (stack === undefined) throw new Error(JSON.stringify(parsed));
   const workDir = options.workDir ?? (await folderWith({}));
   const searchPath = options.variables?.["PATH"] ?? pathWith("helm", "kustomize", "sops");

@@ -18,6 +18,7 @@ import { type RecordingOptions, TokenFile } from "../../files/secrets.ts";
 import type { PinnedAddress } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
+import type { LoginLimit } from "./login-limit.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
 const DNS_TIMEOUT_MS = 10_000;
@@ -59,6 +60,7 @@ export function withApiHost(url: URL): URL {
 
 interface AccessSettings extends RemoteSettings, RecordingOptions {
   readonly server?: Server | undefined;
+  readonly loginLimit?: Pick<LoginLimit, "allowsDownload">;
   readonly credentialHelpers?: CredentialHelperPort | undefined;
 }
 
@@ -139,6 +141,11 @@ export class RemoteAccess {
   /** The Secrets for a URL, if its host and port are those of the chart's or artifact's server. */
   secretsFor(url: URL): ServerSecrets | undefined {
     return this.#server?.host === url.host ? this.#server.secrets : undefined;
+  }
+
+  /** Whether the URL may be a file of a repository for which the stack gets no login. */
+  withholdsLogin(url: URL): boolean {
+    return this.#settings.loginLimit?.allowsDownload(url) === false;
   }
 
   credentialsFor(url: URL): HostCredentials | undefined {

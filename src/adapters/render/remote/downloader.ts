@@ -8,6 +8,7 @@ import { HttpClient } from "../../http/client.ts";
 import { CaFileError, isCertificateError, type NetworkSettings } from "../../http/connections.ts";
 import { timeoutSignal } from "../../http/timeout-signal.ts";
 import type { RemoteAccess } from "./access.ts";
+import { UNLISTED_ADVICE } from "./login-limit.ts";
 
 const REDIRECTS_MAX = 5;
 const BODY_MIB_MAX = 128;
@@ -50,6 +51,8 @@ export interface DownloadResponse {
   readonly body: Buffer;
   /** A description of the server's credentials Secret, for error messages. */
   readonly secretDescription?: string | undefined;
+  /** Set if `LoginLimit` kept the host's credentials from the request. */
+  readonly isLoginWithheld?: boolean;
 }
 
 export interface IndexResponses {
@@ -111,7 +114,10 @@ export class Downloader {
     anonymousResponse?: DownloadResponse,
   ): Promise<DownloadResponse> {
     const authorization = await this.#readAuthorization(download);
-    if (authorization === undefined) return anonymousResponse ?? this.#send(download, undefined);
+    if (authorization === undefined) {
+      const response = anonymousResponse ?? (await this.#send(download, undefined));
+      return { ...response, isLoginWithheld: this.#withholdsLogin(download) };
+    }
     const response = await this.#send(download, authorization);
     if (response.status !== 401) return response;
     // A helper's token may have expired.
@@ -123,6 +129,9 @@ export class Downloader {
   async #readAuthorization(download: Download, rejected?: string): Promise<string | undefined> {
     const { url, where, tokenRequestedBy = url } = download;
     const secrets = this.#access.secretsFor(tokenRequestedBy);
+    if (secrets?.credentialsSecret === undefined && this.#withholdsLogin(download)) {
+      return undefined;
+    }
     const authorization =
       secrets?.credentialsSecret === undefined
         ? ((await this.#access.readHelperLogin(tokenRequestedBy, rejected)) ??
@@ -132,6 +141,12 @@ export class Downloader {
       throw downloadError(download, "credentials are sent only over HTTPS");
     }
     return authorization;
+  }
+
+  #withholdsLogin({ url, isRegistry, tokenRequestedBy }: Download): boolean {
+    return (
+      isRegistry !== true && tokenRequestedBy === undefined && this.#access.withholdsLogin(url)
+    );
   }
 
   async #configuredAuthorization(url: URL): Promise<string | undefined> {
@@ -239,6 +254,10 @@ export function checkStatus(response: DownloadResponse, where: string): void {
   if (status === 200) return;
   if (status === 429 || status >= 500) {
     throw new SourceError("unreachable", `${where}: ${describeFailure(url, `HTTP ${status}`)}`);
+  }
+  if (response.isLoginWithheld === true) {
+    const what = describeFailure(url, `HTTP ${status}`);
+    throw new RenderError({ where, what, expected: UNLISTED_ADVICE }, { isTransient: true });
   }
   if (status !== 401 && status !== 403) throw downloadError({ url, where }, `HTTP ${status}`);
   const reason = `HTTP ${status}; check ${secretDescription} for ${url.host}`;

@@ -5,6 +5,7 @@ import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import type { HostCredentials } from "../../../core/manifests/render/settings.ts";
 import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
 import { SourceError, UnfetchedFileError } from "../../../core/model/base/errors.ts";
 import type { RenderEntry } from "../../../ports/renderer.ts";
@@ -14,6 +15,7 @@ import { CommitFileSystem } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 import { repositoryAt } from "./git-redirects.ts";
+import { type LoginLimit, UNLISTED_ADVICE } from "./login-limit.ts";
 
 const OPEN_REPOSITORIES_MAX = 100;
 const FIXED_REF_ADVICE =
@@ -32,8 +34,17 @@ interface SubmoduleUse {
 
 interface CloneUse {
   readonly workDir: string;
-  readonly token: string | undefined;
   readonly submodule: SubmoduleUse | undefined;
+  readonly login: Login;
+}
+
+interface Login
+  extends Pick<
+    SourceConfig,
+    "username" | "tokenFile" | "tokenEnv" | "githubApp" | "sshKeyFile" | "secretRef"
+  > {
+  /** The value of `tokenEnv`. */
+  readonly token?: string | undefined;
 }
 
 interface RepositoriesOptions {
@@ -42,6 +53,9 @@ interface RepositoriesOptions {
    * server, and only if `source.credentials` has no entry for that server.
    */
   readonly source: SourceConfig;
+  /** Whether `source.secretRef` was given to this stack, so that `loginLimit` does not apply to it. */
+  readonly ownsSecret: boolean;
+  readonly loginLimit: LoginLimit;
   readonly sourceOptions: SourceOptions;
   readonly access: RemoteAccess;
   readonly cache: DownloadCache;
@@ -74,7 +88,7 @@ export class Repositories {
       throw new UnpinnedError(where, `${url} is not pinned`, FIXED_REF_ADVICE);
     }
     const server = this.#allowedServer(url, where);
-    const key = `${url}?ref=${ref}`;
+    const key = this.#keyOf(url, `${url}?ref=${ref}`);
     const refSelector = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
     try {
       const source = await this.#sourceOf(key, { url, ...refSelector }, server);
@@ -87,7 +101,7 @@ export class Repositories {
       };
     } catch (error) {
       if (!(error instanceof SourceError) || error.code !== "no-such-tag") {
-        throw translateError(error, where);
+        throw translateError(error, where, this.adviceFor(url));
       }
       throw new UnpinnedError(where, `${url} has no tag ${ref}`, FIXED_REF_ADVICE, true);
     }
@@ -105,9 +119,9 @@ export class Repositories {
     const server = this.#allowedServer(url, where);
     try {
       const location = { url, revision: ref, tagRules };
-      return await use(await this.#sourceOf(`${url} ${ref}`, location, server));
+      return await use(await this.#sourceOf(this.#keyOf(url, `${url} ${ref}`), location, server));
     } catch (error) {
-      throw translateError(error, where);
+      throw translateError(error, where, this.adviceFor(url));
     }
   }
 
@@ -126,7 +140,7 @@ export class Repositories {
   async openSubmodule(url: string, isListed: boolean): Promise<SourcePort> {
     const server = serverOf(url);
     const location = { url, revision: "HEAD" };
-    const key = `submodule ${url}`;
+    const key = this.#keyOf(url, `submodule ${url}`);
     if (server !== undefined) return this.#sourceOf(key, location, server, { isListed });
     const { source: own, sourceOptions } = this.#options;
     const source =
@@ -137,6 +151,18 @@ export class Repositories {
       );
     this.#openSources.set(key, source);
     return source;
+  }
+
+  /** What to expect of a repository that cannot be read, if its login is withheld. */
+  adviceFor(url: string): string | undefined {
+    return this.#options.loginLimit.allowsRepository(url) ? undefined : UNLISTED_ADVICE;
+  }
+
+  /** A stack that gets no login must not read what was fetched with one. */
+  #keyOf(url: string, key: string): string {
+    const { loginLimit, ownsSecret, source } = this.#options;
+    if (loginLimit.allowsRepository(url)) return key;
+    return `${key} ${JSON.stringify(ownsSecret ? source.secretRef : "anonymous")}`;
   }
 
   #allowedServer(url: string, where: string): URL {
@@ -152,54 +178,69 @@ export class Repositories {
     server: URL,
     submodule?: SubmoduleUse,
   ): Promise<SourcePort> {
-    const { access, cache } = this.#options;
+    const { cache, loginLimit } = this.#options;
+    loginLimit.recordUse(location.url);
     const workDir = await cache.folderFor(key);
-    const token = await access.tokenFor(server);
+    const login = await this.#loginFor(location.url, server, submodule);
     const source =
       this.#openSources.get(key) ??
-      this.#openClone(location, server, { workDir, token, submodule });
+      this.#openClone(location, server, { workDir, login, submodule });
     this.#openSources.set(key, source);
     return source;
   }
 
-  #openClone(location: Location, server: URL, { workDir, token, submodule }: CloneUse): SourcePort {
-    const { source, sourceOptions: options, access } = this.#options;
-    const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;
-    const entry = access.credentialsFor(server);
-    // A helper is for the registry of a host that also serves Git.
-    const credentials =
-      entry?.helper === undefined
-        ? (entry ?? stackSourceOnSameServer)
-        : (stackSourceOnSameServer ?? entry);
-    const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
-    const { sshKeyFile, knownHostsFile, branch } = source;
+  /** @throws {SourceError} for SSH without a permitted key, because `ssh` would use the agent's own. */
+  async #loginFor(url: string, server: URL, submodule: SubmoduleUse | undefined): Promise<Login> {
+    const { source, sourceOptions, access, loginLimit, ownsSecret } = this.#options;
     // Flux and Argo CD log in to a submodule with the Secret of the repository that has it.
-    const { secretRef, certSecretRef } = (submodule && stackSourceOnSameServer) ?? {};
+    const secretRef = submodule && this.#sourceOn(server)?.secretRef;
+    if (!loginLimit.allowsRepository(url)) {
+      if (secretRef !== undefined && ownsSecret) return { secretRef };
+      if (server.protocol !== "ssh:") return {};
+      throw new SourceError("forbidden", `the agent's SSH key is not used for ${url}`);
+    }
+    const settings = this.#settingsFor(server);
+    const { username, tokenFile, tokenEnv } = settings ?? {};
+    const login = { username, tokenFile, tokenEnv, sshKeyFile: source.sshKeyFile, secretRef };
+    return settings === source
+      ? { ...login, githubApp: source.githubApp, token: sourceOptions.token }
+      : { ...login, token: await access.tokenFor(server) };
+  }
+
+  #sourceOn(server: URL): SourceConfig | undefined {
+    const { source } = this.#options;
+    return serverOf(source.url)?.href === server.href ? source : undefined;
+  }
+
+  #settingsFor(server: URL): HostCredentials | SourceConfig | undefined {
+    const [entry, source] = [this.#options.access.credentialsFor(server), this.#sourceOn(server)];
+    // A helper is for the registry of a host that also serves Git.
+    return entry?.helper === undefined ? (entry ?? source) : (source ?? entry);
+  }
+
+  #openClone(location: Location, server: URL, { workDir, login, submodule }: CloneUse): SourcePort {
+    const { source, sourceOptions: options, access } = this.#options;
+    const { token, ...credentials } = login;
     const { readSecret } = options;
     function isListed({ origin }: URL): boolean {
       return submodule?.isListed === true && origin === server.origin;
     }
     const repository = openSource(
       {
-        branch,
+        branch: source.branch,
         ...location,
         path: ".",
-        username,
-        tokenFile,
-        tokenEnv,
-        githubApp: credentials === source ? source.githubApp : undefined,
-        caFile,
-        sshKeyFile,
-        knownHostsFile,
-        secretRef,
-        certSecretRef,
+        ...credentials,
+        caFile: this.#settingsFor(server)?.caFile,
+        knownHostsFile: source.knownHostsFile,
+        certSecretRef: submodule && this.#sourceOn(server)?.certSecretRef,
       },
       {
         ...options,
         workDir,
         // The build's rules for hosts differ from the stack's, so they share no clone.
         cloneFolder: undefined,
-        token: credentials === source ? options.token : token,
+        token,
         readSecret: readSecret && (async (use) => readSecret({ ...use, url: source.url })),
         checkAddresses: async (target, route) =>
           isListed(target) ? undefined : access.checkAddresses(target, route),

@@ -34,7 +34,7 @@ interface Options {
   readonly stack: StackConfig;
   readonly configFolder: string;
   readonly access: RemoteAccess;
-  readonly repositories: Pick<Repositories, "openSubmodule">;
+  readonly repositories: Pick<Repositories, "openSubmodule" | "adviceFor">;
   readonly isOffline?: boolean | undefined;
 }
 
@@ -100,7 +100,7 @@ export class Submodules {
       return this.#attach(link.checkedOut, { ...parent, url, prefix });
     }
     const found = await this.#open(link, url, parent).catch((error: unknown) => {
-      throw describeFailure(error, link);
+      throw describeFailure(error, link, this.#options.repositories.adviceFor(url));
     });
     const blobs: Blobs = {
       readBytes: async (oid) =>
@@ -172,16 +172,16 @@ function refusal(link: TreeEntry, reason: string, expected: string): RenderError
   return new RenderError({ where: link.path, what: `the Git submodule ${reason}`, expected });
 }
 
-function describeFailure(error: unknown, link: TreeEntry): unknown {
+function describeFailure(
+  error: unknown,
+  link: TreeEntry,
+  expected = "its commit in a repository that the stack's credentials can read",
+): unknown {
   if (!(error instanceof SourceError)) return error;
   const failure = new SourceError(
     error.code,
     `cannot read the Git submodule: ${error.message}`,
     error,
   );
-  return translateError(
-    failure,
-    link.path,
-    "its commit in a repository that the stack's credentials can read",
-  );
+  return translateError(failure, link.path, expected);
 }

@@ -2,7 +2,7 @@ const KEYS_SHOWN_MAX = 5;
 /** A key's name, and the indented lines of its error. See `usererrors.go` in github.com/getsops/sops. */
 const FAILED_KEY = /^ {2}(\S+): FAILED\n((?: {4}.*\n)*)/gm;
 /** The errors of other keys, such as age's, can quote a private key. */
-const FROM_KEY_SERVICE = /\b(?:KMS|STS|Vault|AWS|Azure)\b/;
+const FROM_KEY_SERVICE = /\b(?:KMS|STS|Vault|AWS|Azure|Allowlist)\b/;
 
 /**
  * The causes that the client libraries of key services report, most exact first. Only a code is taken,
@@ -19,6 +19,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, cause: string])[] = [
     /no EC2 IMDS role|find default credentials|cannot fetch token: metadata|failed to acquire a token/,
     "no credentials",
   ],
+  [/Allowlist does not allow/, "its address is not the VAULT_ADDR that this stack may use"],
   [/x509: /, "untrusted certificate"],
   [/dial tcp|proxyconnect/, "unreachable"],
   // GCP KMS.
@@ -44,7 +45,7 @@ export function isKeyUnavailable(stderr: string): boolean {
 export function explainFailure(stderr: string): string {
   if (!isKeyUnavailable(stderr)) {
     return stderr.includes("MAC mismatch")
-      ? "it was edited without sops (MAC mismatch); decryption.ignoreMac accepts that, as Flux does"
+      ? "it was edited without sops (MAC mismatch); decryption.ignoreMac accepts that, as Flux does, but not for a key that a tenant inherits"
       : "it is damaged; run sops --decrypt on it for details";
   }
   const keys = [...stderr.matchAll(FAILED_KEY)]

@@ -10,11 +10,14 @@ import {
   PGP_KEY_ADVICE,
   withSecretErrors,
 } from "../../../core/manifests/render/secret-errors.ts";
-import type { DecryptionSettings } from "../../../core/manifests/render/settings.ts";
+import {
+  type DecryptionSettings,
+  type TenantKeyLimit,
+  usesAgentKeys,
+} from "../../../core/manifests/render/settings.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
 import {
-  type EnvironmentVariables,
   findProgram,
   type Host,
   type Program,
@@ -22,6 +25,7 @@ import {
   runProgram,
 } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
+import { agentEnv, isolatedEnv, keyringEnv } from "./environment.ts";
 import { explainFailure, isKeyUnavailable } from "./failure.ts";
 import {
   type Decrypted,
@@ -31,6 +35,7 @@ import {
   hasPgpKey,
   type SopsFormat,
 } from "./format.ts";
+import { findUnprovenNamespace, hasOnlyOwnNamespaces } from "./namespaces.ts";
 import { SOPS_PLACEHOLDERS } from "./placeholders.ts";
 import { readSecretKeys, type SecretKeys } from "./secret-keys.ts";
 
@@ -39,28 +44,16 @@ const CACHED_BYTES_MAX = 16 * 2 ** 20;
 const CONCURRENT_RUNS_MAX = 4;
 const NO_KEYS: SecretKeys = { age: "", pgp: Buffer.alloc(0) };
 
-/** The variables through which sops finds keys and reaches key services. */
-const PASSED_VARIABLE =
-  /^(?:(?:SOPS|AWS|AZURE|GOOGLE|VAULT|SSL_CERT)_\w+|GNUPGHOME|HOME|XDG_CONFIG_HOME|PATH|(?:HTTPS?|NO)_PROXY)$/i;
-
-/**
- * Variables that cut sops off from the network, so that a file cannot make it use the agent's cloud
- * identity. They are set for a child stack that may use only the keys in its own Secret
- * (`hasOnlySecret`).
- */
-const UNREACHABLE_SERVICES = {
-  HTTP_PROXY: "http://proxy.invalid",
-  HTTPS_PROXY: "http://proxy.invalid",
-  AWS_EC2_METADATA_DISABLED: "true",
-};
-
 interface Input {
   readonly where: string;
   readonly encrypted: Buffer;
   readonly format: SopsFormat;
+  /** The keys to try. */
+  readonly settings: DecryptionSettings;
 }
 
 interface SopsOptions extends SecretOptions {
+  readonly tenant?: TenantKeyLimit | undefined;
   /**
    * If set, a stack that names no key gets placeholders, so no key service is asked. This is
    * called for each encrypted file.
@@ -104,7 +97,8 @@ export class Sops {
       onMissingKey(path);
       return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     }
-    if (this.#settings === undefined) {
+    const settings = this.#settings;
+    if (settings === undefined) {
       const linesSoFar = encrypted.subarray(0, encrypted.indexOf("ENC[")).toString().split("\n");
       throw new RenderError({
         where: `${path}:${linesSoFar.length}`,
@@ -113,7 +107,7 @@ export class Sops {
       });
     }
     const bytes = await this.#limitRuns(async () =>
-      this.#decryptWithAvailableKeys(path, encrypted, format),
+      this.#decryptWithinLimit({ where: path, encrypted, format, settings }),
     );
     if (bytes === undefined) return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     const decrypted = { bytes, secrets: [...new Set(await findSecrets(format, encrypted, bytes))] };
@@ -137,40 +131,57 @@ export class Sops {
     return sha256Hex(JSON.stringify([keys.value, SOPS_AGE_KEY]));
   }
 
-  /**
-   * Runs sops with the keys in `decryption.secretRef`, if any, and the agent's own, if allowed.
-   * @returns `undefined` if the file needs that Secret, and there is no cluster to read it from.
-   */
-  async #decryptWithAvailableKeys(
-    where: string,
-    encrypted: Buffer,
-    format: SopsFormat,
-  ): Promise<Buffer | undefined> {
-    const { secretRef, hasOnlySecret } = this.#settings ?? {};
-    if (secretRef === undefined) return this.#run(where, encrypted, format);
-    const keysRead = withSecretErrors(where, readSecretKeys(secretRef, this.#options));
-    const keys = await keysRead.catch(() => undefined);
-    if (keys !== undefined) return this.#run(where, encrypted, format, keys);
-    if (hasOnlySecret !== true) {
-      const [result] = await Promise.allSettled([this.#run(where, encrypted, format)]);
-      if (result.status === "fulfilled") return result.value;
-    }
-    // No other key could decrypt the file. If reading the Secret failed, throw that error now.
-    await keysRead;
-    return undefined;
+  /** A tenant's own Secret decrypts any file, so it goes first, and its error is the one to report. */
+  async #decryptWithinLimit(input: Input): Promise<Buffer | undefined> {
+    const { tenant } = this.#options;
+    if (tenant === undefined) return this.#decryptWithAvailableKeys(input);
+    if (!tenant.ownsSecret) return this.#decryptWithInheritedKeys(input, tenant);
+    const { secretRef, ignoreMac, ageKeyFile, inheritsAgentKeys } = input.settings;
+    const withOwn = this.#decryptWithAvailableKeys({
+      ...input,
+      settings: { secretRef, ignoreMac },
+    });
+    if (ageKeyFile === undefined && inheritsAgentKeys !== true) return withOwn;
+    return orElse(withOwn, async () =>
+      this.#decryptWithInheritedKeys({ ...input, settings: { ageKeyFile } }, tenant),
+    );
   }
 
-  async #run(
-    where: string,
-    encrypted: Buffer,
-    format: SopsFormat,
-    keys: SecretKeys = NO_KEYS,
+  async #decryptWithInheritedKeys(
+    input: Input,
+    { ownsNamespace }: TenantKeyLimit,
   ): Promise<Buffer | undefined> {
-    const input = { where, encrypted, format };
+    const { where, encrypted, format } = input;
+    const reason = await findUnprovenNamespace(encrypted, format, ownsNamespace);
+    if (reason !== undefined) throw inheritedKeyError(where, reason);
+    const settings = { ...input.settings, ignoreMac: false };
+    const plaintext = await this.#decryptWithAvailableKeys({ ...input, settings });
+    if (plaintext === undefined || (await hasOnlyOwnNamespaces(plaintext, ownsNamespace))) {
+      return plaintext;
+    }
+    throw inheritedKeyError(where, "it was not encrypted for the stack's own namespace");
+  }
+
+  /** @returns `undefined` if the file needs `decryption.secretRef`, and there is no cluster to read it from. */
+  async #decryptWithAvailableKeys(input: Input): Promise<Buffer | undefined> {
+    const { secretRef, ageKeyFile, inheritsAgentKeys } = input.settings;
+    if (secretRef === undefined) return this.#run(input, NO_KEYS);
+    const keysRead = withSecretErrors(input.where, readSecretKeys(secretRef, this.#options));
+    const keys = await keysRead.catch(() => undefined);
+    if (keys !== undefined) return this.#run(input, keys);
+    const hasOtherKeys = ageKeyFile !== undefined || inheritsAgentKeys === true;
+    return orElse(
+      keysRead.then(() => undefined),
+      async () => (hasOtherKeys ? this.#run(input, NO_KEYS) : undefined),
+    );
+  }
+
+  async #run(input: Input, keys: SecretKeys): Promise<Buffer | undefined> {
+    const { where, encrypted, settings } = input;
     const pgp = hasPgpKey(encrypted) ? keys.pgp : NO_KEYS.pgp;
     let result = await this.#runSops(input, { ...keys, pgp });
     // sops reads one keyring, so the agent's own needs another run.
-    if (!result.ok && pgp.length > 0 && this.#mayUseOwnKeyring) {
+    if (!result.ok && pgp.length > 0 && usesAgentKeys(settings) && this.#hasOwnKeyring) {
       const withOwnKeyring = await this.#runSops(input, { ...keys, pgp: NO_KEYS.pgp });
       if (withOwnKeyring.ok) result = withOwnKeyring;
     }
@@ -184,65 +195,64 @@ export class Sops {
     return undefined;
   }
 
-  get #mayUseOwnKeyring(): boolean {
+  get #hasOwnKeyring(): boolean {
     const { GNUPGHOME, HOME = "/" } = this.#host.variables;
-    return this.#settings?.hasOnlySecret !== true && existsSync(GNUPGHOME ?? join(HOME, ".gnupg"));
+    return existsSync(GNUPGHOME ?? join(HOME, ".gnupg"));
   }
 
-  async #runSops({ where, encrypted, format }: Input, keys: SecretKeys): Promise<ProgramResult> {
+  async #runSops(input: Input, keys: SecretKeys): Promise<ProgramResult> {
+    const { where, encrypted, format, settings } = input;
     const { variables, scratchParents, secretScratchParents, timeoutMs } = this.#host;
     const path = await findProgram(SOPS, variables, where);
-    const passedEnv = await this.#readPassedVariables(where, keys.age);
+    await this.#recordKeyFile(input);
     const hasKeyring = keys.pgp.length > 0;
     return withScratchFolder(hasKeyring ? secretScratchParents : scratchParents, async (cwd) => {
       await writeFile(join(cwd, "input"), encrypted);
       if (hasKeyring) await writeFile(join(cwd, "secring.gpg"), keys.pgp, { mode: 0o600 });
       const types = [`--input-type=${format}`, `--output-type=${format}`];
-      const mac = this.#settings?.ignoreMac === true ? ["--ignore-mac"] : [];
+      const mac = settings.ignoreMac === true ? ["--ignore-mac"] : [];
       const args = [`--config=${devNull}`, "--decrypt", ...types, ...mac, "input"];
-      const env =
-        this.#settings?.hasOnlySecret === true
-          ? { ...isolatedEnv(cwd), SOPS_AGE_KEY: keys.age }
-          : { ...passedEnv, ...(hasKeyring && keyringEnv(cwd)) };
+      const base = usesAgentKeys(settings) ? agentEnv(variables) : isolatedEnv(cwd);
+      const env = {
+        ...base,
+        ...(hasKeyring && keyringEnv(cwd)),
+        ...(keys.age !== "" && { SOPS_AGE_KEY: `${base["SOPS_AGE_KEY"] ?? ""}\n${keys.age}` }),
+        ...(settings.ageKeyFile !== undefined && { SOPS_AGE_KEY_FILE: settings.ageKeyFile }),
+      };
       return runProgram({ path, args, cwd, env, timeoutMs, where, purpose: "fetch" }, this.#host);
     });
   }
 
-  async #readPassedVariables(where: string, ageKeys: string): Promise<EnvironmentVariables> {
-    const passedEnv = Object.fromEntries(
-      Object.entries(this.#host.variables).filter(([name]) => PASSED_VARIABLE.test(name)),
-    );
-    const { SOPS_AGE_KEY: ownKeys = "" } = passedEnv;
-    if (ageKeys !== "") passedEnv["SOPS_AGE_KEY"] = `${ownKeys}\n${ageKeys}`;
-    const keyFile = this.#settings?.ageKeyFile;
-    if (keyFile === undefined) return passedEnv;
-    const keys = await readFile(keyFile, "utf8").catch(() => {
-      throw decryptionError(where, `cannot read the key file ${keyFile}`);
+  async #recordKeyFile({ where, settings: { ageKeyFile } }: Input): Promise<void> {
+    if (ageKeyFile === undefined) return;
+    const keys = await readFile(ageKeyFile, "utf8").catch(() => {
+      throw decryptionError(where, `cannot read the key file ${ageKeyFile}`);
     });
     this.#options.recordCredentials?.([keys]);
-    return { ...passedEnv, SOPS_AGE_KEY_FILE: keyFile };
   }
 }
 
-/**
- * Makes sops read only `secring.gpg` in this folder, with its built-in OpenPGP. It must not fall back to gpg,
- * which would leave a daemon with the keys running, or ask the user's own gpg-agent for a passphrase.
- *
- * Source: pgp/keysource.go in github.com/getsops/sops.
- */
-function keyringEnv(folder: string): EnvironmentVariables {
-  return { GNUPGHOME: folder, SOPS_GPG_EXEC: devNull, GPG_AGENT_INFO: join(folder, "no-agent") };
+/** The plaintext of the first attempt, or else of the second. If neither has one, the first's result stands. */
+async function orElse(
+  first: Promise<Buffer | undefined>,
+  second: () => Promise<Buffer | undefined>,
+): Promise<Buffer | undefined> {
+  return (await first.catch(() => undefined)) ?? (await second().catch(() => undefined)) ?? first;
 }
 
-/** Without `GNUPGHOME`, sops would find the agent's keyring through /etc/passwd, whatever `HOME` is. */
-function isolatedEnv(folder: string): EnvironmentVariables {
-  return { HOME: folder, PATH: folder, ...keyringEnv(folder), ...UNREACHABLE_SERVICES };
+function inheritedKeyError(where: string, reason: string): RenderError {
+  return new RenderError({
+    where,
+    what: `a tenant cannot decrypt this file with an inherited key: ${reason}`,
+    expected:
+      "a manifest that was encrypted with its own metadata.namespace, or the tenant's own key in decryption.secretRef",
+  });
 }
 
 function decryptionError(where: string, reason: string, needsPgp = false): RenderError {
   const what = `the file is encrypted with SOPS and cannot be decrypted: ${reason}`;
   const expected = needsPgp
     ? PGP_KEY_ADVICE
-    : "a file that sops decrypts with decryption.ageKeyFile, decryption.secretRef or the agent's KMS credentials";
+    : "a file that sops decrypts with decryption.ageKeyFile, decryption.secretRef or, for decryption: {}, the agent's own keys";
   return new RenderError({ where, what, expected }, { isTransient: true });
 }

@@ -27,7 +27,12 @@ import type { ReleaseRevision } from "../../source/release/release.ts";
 import { findChildFolders } from "../../source/render/declarations.ts";
 import { selectSource } from "../../source/render/files.ts";
 import { readInputKeys } from "../../source/render/outputs.ts";
-import { type RenderInputs, StackRenderer, toRenderable } from "../../source/stack-renderer.ts";
+import {
+  type RenderableStack,
+  type RenderInputs,
+  StackRenderer,
+  toRenderable,
+} from "../../source/stack-renderer.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import { PreviewRelease } from "./release.ts";
 import type { DeclaredInputs, PlaceholderBase } from "./settings.ts";
@@ -40,8 +45,11 @@ const CONCURRENCY = 4;
 /** The ports that a stack's previews use. None is shared with the sync. */
 export interface PreviewPorts {
   readonly openSource: (stack: StackConfig) => SourcePort;
-  /** Opens renderers that decrypt nothing. */
-  readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
+  /**
+   * Opens renderers that decrypt nothing.
+   * @param isMerged Set if they get nothing from a pull request. The others may log in where these have.
+   */
+  readonly openRenderers: (stack: StackConfig, isMerged?: boolean) => readonly Renderer[];
 }
 
 /**
@@ -142,8 +150,13 @@ export class PreviewPlanner {
       setup: baseline?.stack.setup ?? setup,
       inputs: running?.inputs.current ?? inputs,
     };
-    this.#active = this.#openRenderer(base.setup, baseline?.source ?? source, base.inputs);
-    this.#merged = inputs ? this.#openRenderer(setup, source, inputs) : this.#active;
+    const active = toRenderable(base.setup, baseline?.source ?? source);
+    // Without a baseline, `base` has the settings that the pull request declares.
+    const isMerged = baseline !== undefined || inputs === undefined;
+    this.#active = this.#openRenderer(active, base.inputs, isMerged);
+    this.#merged = inputs
+      ? this.#openRenderer(toRenderable(setup, source), inputs, false)
+      : this.#openRenderer(active, base.inputs, false);
   }
 
   get #isRemoved(): boolean {
@@ -151,11 +164,11 @@ export class PreviewPlanner {
   }
 
   #openRenderer(
-    setup: StackSetup,
-    source: SourcePort,
+    stack: RenderableStack,
     { variables, capabilities, helm, secrets }: Partial<InputOptions> = {},
+    isMerged: boolean,
   ): StackRenderer {
-    const { digest } = setup.ports;
+    const { digest } = this.#stack.setup.ports;
     const inputs = {
       ...(variables && { variables }),
       ...(capabilities && { capabilities }),
@@ -167,14 +180,14 @@ export class PreviewPlanner {
       digests: async () => ({ plain: digest, keyed: digest }),
     };
     return new StackRenderer(
-      { ...toRenderable(setup, source), renderers: this.#ports.openRenderers(setup.config) },
+      { ...stack, renderers: this.#ports.openRenderers(stack.config, isMerged) },
       { kind: "unmerged", inputs, digest, release: this.#release.next },
     );
   }
 
   /** A key for the render inputs at the tip, computed without rendering. */
   async readTipInputKey(): Promise<string> {
-    this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "");
+    this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "", this.#active.options);
     return this.#tipInputKey;
   }
 
@@ -185,7 +198,8 @@ export class PreviewPlanner {
   async computeInputKeyIfChanged({ head, sourceAt }: Merge): Promise<string | undefined> {
     const { path, variables } = this.#merged.options;
     const tipInputKey = await this.readTipInputKey();
-    const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
+    const options = { ...this.#merged.options, source: sourceAt(path) };
+    const mergedInputKey = await this.#inputKeyOf(head, options);
     return mergedInputKey === tipInputKey
       ? undefined
       : JSON.stringify([tipInputKey, mergedInputKey, variables]);
@@ -298,8 +312,7 @@ export class PreviewPlanner {
     return { review: reviewWithSummary("encrypted values change, with unknown effect") };
   }
 
-  async #inputKeyOf(commit: string, source = this.#merged.options.source): Promise<string> {
-    const options = { ...this.#merged.options, source };
+  async #inputKeyOf(commit: string, options: CheckOutOptions): Promise<string> {
     try {
       const { declaredChildPaths = [], setup } = this.#stack;
       const folders = await findChildFolders(commit, options);

@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { folderOf } from "../../manifests/files/source-tree.ts";
-import type { RemoteHost } from "../../manifests/render/settings.ts";
+import { type RemoteHost, usesAgentKeys } from "../../manifests/render/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
@@ -20,6 +20,7 @@ import { checkHostAndPort, findCredentials } from "../values/network.ts";
 import type { Declaration } from "./declarations.ts";
 import { withDefaultBranch } from "./default-branch.ts";
 import { mergeAnalysisGates } from "./gates.ts";
+import { hasOwnRights, tenantOf, withoutSecretVariables } from "./tenants.ts";
 import { ownAndInheritedTools } from "./tools.ts";
 
 /** A validated declaration. */
@@ -44,8 +45,24 @@ export function setsKey({ declaration }: ParsedDeclaration, ...path: readonly st
 export function inherit(configuredParent: StackConfig, declared: ParsedDeclaration): ChildConfig {
   const { declaration } = declared;
   const parent = withDefaultBranch(configuredParent, declaration.defaultBranch);
-  const own = withSecretAccount(declared.own, parent.serviceAccount);
   const inherited = inheritableSettingsOf(parent, declaration);
+  const child = mergeSettings(parent, inherited, declared);
+  const family = { parent, inherited, child, setsNamespace: setsKey(declared, "namespace") };
+  const variables = hasOwnRights(family) ? withoutSecretVariables(inherited) : inherited.substitute;
+  return {
+    ...child,
+    tenant: tenantOf(family),
+    substitute: mergeVariables({ ...inherited, substitute: variables }, declared.own),
+  };
+}
+
+function mergeSettings(
+  parent: StackConfig,
+  inherited: StackConfig,
+  declared: ParsedDeclaration,
+): ChildConfig {
+  const { declaration } = declared;
+  const own = withSecretAccount(declared.own, parent.serviceAccount);
   function ownOrInherited<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
     return setsKey(declared, key) ? own[key] : inherited[key];
   }
@@ -85,7 +102,6 @@ export function inherit(configuredParent: StackConfig, declared: ParsedDeclarati
     applicationSet: own.applicationSet,
     resourceSet: own.resourceSet,
     commonMetadata: own.commonMetadata,
-    substitute: mergeVariables(inherited, own),
     serviceAccount: setsKey(declared, "serviceAccount")
       ? declaredAccountOf(declared, namespace)
       : inherited.serviceAccount,
@@ -279,17 +295,19 @@ function withSecretRefs(
   return { ...sourceWithCertificate, ...noTokens, sshKeyFile: undefined, secretRef };
 }
 
-/**
- * The decryption keys in a child's `decryption.secretRef` add to the inherited ones. If the parent
- * does not decrypt, the child gets only that Secret's keys, and not the agent's.
- */
+/** A child's `decryption.secretRef` replaces the inherited one, and adds to the other inherited keys. */
 function mergeDecryption(
-  inherited: StackConfig,
+  { decryption }: StackConfig,
   own: StackConfig,
 ): Pick<StackConfig, "decryption"> {
   if (own.decryption?.secretRef === undefined) return {};
+  const inheritsAgentKeys = decryption !== undefined && usesAgentKeys(decryption);
   return {
-    decryption: { ...(inherited.decryption ?? { hasOnlySecret: true }), ...own.decryption },
+    decryption: {
+      ...decryption,
+      ...own.decryption,
+      ...(inheritsAgentKeys && { inheritsAgentKeys }),
+    },
   };
 }
 

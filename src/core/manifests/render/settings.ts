@@ -89,16 +89,27 @@ export interface ValuesReference {
   readonly literal?: boolean | undefined;
 }
 
-/** `stacks[].decryption`. Without a key file, sops finds its keys through the environment. */
+/** `stacks[].decryption`. */
 export interface DecryptionSettings {
   readonly ageKeyFile?: string | undefined;
-  /**
-   * Set for a child that inherits no `decryption`. It may use only the keys in the Secret `secretRef`, and
-   * not the agent's own keys.
-   */
-  readonly hasOnlySecret?: true;
-  readonly ignoreMac?: boolean | undefined;
   readonly secretRef?: SecretRef | undefined;
+  /** Set for a child whose Secret adds to its parent's `decryption: {}`. */
+  readonly inheritsAgentKeys?: true;
+  readonly ignoreMac?: boolean | undefined;
+  readonly shareWithTenants?: boolean | undefined;
+}
+
+/** Whether sops may use the keys and the cloud identity in the agent's environment. */
+export function usesAgentKeys(settings: DecryptionSettings): boolean {
+  const { ageKeyFile, secretRef, inheritsAgentKeys } = settings;
+  return inheritsAgentKeys === true || (ageKeyFile ?? secretRef) === undefined;
+}
+
+/** A tenant's inherited keys decrypt only the manifests of its own namespaces. */
+export interface TenantKeyLimit {
+  /** Whether `decryption.secretRef` is the tenant's own. All other keys are inherited. */
+  readonly ownsSecret: boolean;
+  readonly ownsNamespace: (namespace: string) => boolean;
 }
 
 export interface RemoteHost {

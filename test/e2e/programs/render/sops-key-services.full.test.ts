@@ -37,7 +37,12 @@ function grpcError(status: number): Answer {
 }
 
 /** Starts a key service that gives one answer, and returns why sops cannot decrypt a file with its keys. */
-async function explain(keys: Keys, [status, body, trailers]: Answer, variables: object = {}) {
+async function explain(
+  keys: Keys,
+  [status, body, trailers]: Answer,
+  variables: object = {},
+  settings: object = {},
+) {
   const folder = await folderWith({});
   const { caFile, keyFile } = await makeCertificate(folder);
   const tls = { cert: await readFile(caFile), key: await readFile(keyFile), allowHTTP1: true };
@@ -51,7 +56,10 @@ async function explain(keys: Keys, [status, body, trailers]: Answer, variables: 
   const address = server.address();
   const host = `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`;
   // Lockstep does not pass this variable. Without it, Google's library looks for a real metadata server.
-  const metadata = await serve((_, response) => response.writeHead(404).end());
+  const metadata = await serve((_, response) => {
+    expect.soft(settings, "only the agent's identity asks the metadata server").toEqual({});
+    response.writeHead(404).end();
+  });
   const script = `#!/bin/sh\nGCE_METADATA_HOST=${metadata.host} exec ${programPath("sops")} "$@"`;
   await writeFile(join(folder, "sops"), script, { mode: 0o700 });
   const environment = {
@@ -66,12 +74,13 @@ async function explain(keys: Keys, [status, body, trailers]: Answer, variables: 
     SOPS_GCP_KMS_ENDPOINT: host,
     GOOGLE_OAUTH_ACCESS_TOKEN: TOKEN,
     AZURE_TOKEN_CREDENTIALS: "EnvironmentCredential",
+    VAULT_ADDR: `https://${host}`,
     VAULT_TOKEN: TOKEN,
     VAULT_MAX_RETRIES: "0",
     ...variables,
   };
   const scratch = { scratchParents: [folder], secretScratchParents: [] };
-  const sops = new Sops({}, { variables: environment, ...scratch, timeoutMs: 60_000 });
+  const sops = new Sops(settings, { variables: environment, ...scratch, timeoutMs: 60_000 });
   const value = "ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]";
   const section = { lastmodified: KEY.created_at, mac: value, version: "3.13.1" };
   const file = JSON.stringify({ value, sops: { ...keys, ...section } }).replaceAll(
@@ -114,4 +123,12 @@ test.for<[string, string, Keys, object]>([
 ])("%s fails with: %s", async ([, cause, keys, variables]) => {
   const answer: Answer = [403, { error: { code: 403, message: TOKEN } }];
   expect(await explain(keys, answer, variables)).toMatch(new RegExp(`^\\S+: ${cause}$`));
+});
+
+test.for<[string, Keys]>([
+  ["AWS", AWS],
+  ["GCP", GCP],
+])("a stack that names a key has no identity at %s", async ([, keys]) => {
+  const settings = { ageKeyFile: join(await folderWith({ key: "" }), "key") };
+  expect(await explain(keys, grpcError(7), {}, settings)).not.toMatch(/Denied|HTTP/);
 });

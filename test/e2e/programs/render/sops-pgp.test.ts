@@ -51,7 +51,7 @@ async function encrypt(keys: readonly Key[], name = "a.env", text = PLAINTEXT): 
 }
 
 /** The agent's own keyring has all three keys. */
-async function decrypt(file: string, armor: string, hasOnlySecret?: true): Promise<string> {
+async function decrypt(file: string, armor: string, inheritsAgentKeys?: true): Promise<string> {
   const scratch = await folderWith({});
   const host = {
     variables: { PATH: pathWith("sops", "gpg"), GNUPGHOME: home },
@@ -60,7 +60,7 @@ async function decrypt(file: string, armor: string, hasOnlySecret?: true): Promi
     timeoutMs: 60_000,
   };
   const readSecret = secretReaderOf({ login: { "sops.asc": armor } });
-  const sops = new Sops({ secretRef: SECRET_REF, hasOnlySecret }, host, { readSecret });
+  const sops = new Sops({ secretRef: SECRET_REF, inheritsAgentKeys }, host, { readSecret });
   try {
     return String((await sops.decrypt("a.env", Buffer.from(file)))?.bytes);
   } finally {
@@ -84,15 +84,15 @@ test("decrypts with any of the PGP keys in a Secret, and without one asks for a 
   expect((await renderOnce(files)).problems).toMatchObject([needsPgp, needsPgp]);
 });
 
-test("the Secret's keys add to the agent's keyring, unless the stack may use only its Secret", async () => {
+test("the Secret's keys add to the agent's keyring only for a child that inherits it", async () => {
   const file = await encrypt([shop]);
-  expect(await decrypt(file, other.armor)).toBe(PLAINTEXT);
-  await expect(decrypt(file, other.armor, true)).rejects.toThrow(`(${shop.fingerprint})`);
+  expect(await decrypt(file, other.armor, true)).toBe(PLAINTEXT);
+  await expect(decrypt(file, other.armor)).rejects.toThrow(`(${shop.fingerprint})`);
 });
 
 test("names a key that has a passphrase or is damaged, and uses another key of the file", async () => {
   const file = await encrypt([locked, shop]);
-  await expect(decrypt(file, locked.armor, true)).rejects.toThrow("the PGP key has a passphrase");
-  await expect(decrypt(file, shop.armor.slice(0, 200), true)).rejects.toThrow("is damaged");
-  expect(await decrypt(file, locked.armor + shop.armor, true)).toBe(PLAINTEXT);
+  await expect(decrypt(file, locked.armor)).rejects.toThrow("the PGP key has a passphrase");
+  await expect(decrypt(file, shop.armor.slice(0, 200))).rejects.toThrow("is damaged");
+  expect(await decrypt(file, locked.armor + shop.armor)).toBe(PLAINTEXT);
 });

@@ -8,6 +8,7 @@ import { findUnadoptableReason } from "../../../../src/core/drift/adopt/eligibil
 import { withRenderingInfo } from "../../../../src/core/manifests/inputs/rendering.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { startChartRepository } from "../../../support/network/chart-repository.ts";
+import { serve } from "../../../support/network/chart-servers.ts";
 import { SECRET_REF, type Secrets, secretReaderOf } from "../../../support/network/secrets.ts";
 import { pathWith, programPath } from "../../../support/real/programs.ts";
 import {
@@ -263,20 +264,54 @@ test("without the Secret, uses the configured key, or placeholders if there is n
   expect(JSON.stringify(offline.objects)).not.toContain(PASSWORD);
 });
 
-test("a child that must use its own Secret's key cannot decrypt with the agent's keys", async () => {
-  const readSecret = secretReaderOf({
-    login: { "a.agekey": await readFile((await makeKey()).file, "utf8") },
+test.each(["ageKeyFile", "secretRef"])(
+  "a stack with %s gets none of the agent's keys",
+  async (name) => {
+    const own = await makeKey();
+    const agentKey = await readFile(key.file, "utf8");
+    const HOME = await folderWith({ ".config/sops/age/keys.txt": agentKey });
+    const { errors } = await renderOnce(
+      { "app/a.yaml": await encrypt("a.yaml", configMap("a")) },
+      {
+        config: { decryption: { [name]: name === "secretRef" ? SECRET_REF : own.file } },
+        variables: { HOME, SOPS_AGE_KEY: agentKey, SOPS_AGE_KEY_FILE: key.file },
+        network: {
+          readSecret: secretReaderOf({ login: { "a.agekey": await readFile(own.file, "utf8") } }),
+        },
+      },
+    );
+    expect(errors).toEqual([expect.stringContaining("none of its keys is available")]);
+  },
+);
+
+test("Vault is asked only at VAULT_ADDR, and only for a stack with the agent's keys", async () => {
+  const tokens: unknown[] = [];
+  const vault = await serve((request, response) => {
+    tokens.push(request.headers["x-vault-token"]);
+    response.writeHead(403).end();
   });
-  const host = {
-    variables: { PATH: pathWith("sops"), SOPS_AGE_KEY_FILE: key.file },
-    scratchParents: [await folderWith({})],
-    secretScratchParents: [],
-    timeoutMs: 60_000,
+  const address = `http://${vault.host}`;
+  const value = "ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]";
+  const time = "2025-01-01T00:00:00Z";
+  const entry = { vault_address: address, engine_path: "transit", key_name: "a", enc: "AAAA" };
+  const sops = {
+    hc_vault: [{ ...entry, created_at: time }],
+    lastmodified: time,
+    mac: value,
+    version: "3.13.1",
   };
-  const encrypted = Buffer.from(await encrypt("a.yaml", configMap("a", PASSWORD), "^data$"));
-  const settings = { secretRef: SECRET_REF };
-  const withAgentKeys = await new Sops(settings, host, { readSecret }).decrypt("a.yaml", encrypted);
-  expect(withAgentKeys?.secrets).toEqual([PASSWORD]);
-  const childSops = new Sops({ ...settings, hasOnlySecret: true }, host, { readSecret });
-  await expect(childSops.decrypt("a.yaml", encrypted)).rejects.toThrow("none of its keys");
+  const files = { "app/a.json": JSON.stringify({ kind: value, sops }) };
+  async function errorWith(decryption: object, VAULT_ADDR: string): Promise<string> {
+    const variables = { VAULT_ADDR, VAULT_TOKEN: "token" };
+    return (await renderOnce(files, { config: { decryption }, variables })).errors.join();
+  }
+  const errors = [
+    await errorWith({}, "http://127.0.0.1:0"),
+    await errorWith({}, ""),
+    await errorWith(config.decryption, address),
+  ];
+  expect(tokens).toEqual([]);
+  for (const error of errors) expect(error).toContain("is not the VAULT_ADDR");
+  expect(await errorWith({}, address)).toContain("HTTP 403");
+  expect(tokens).toEqual(["token"]);
 });

@@ -83,12 +83,12 @@ test("a child cannot name a credential helper", () => {
   ]);
 });
 
-test("a child gets the agent's own keys only if the top-level stack sets decryption", () => {
+test("a child gets the agent's own keys only if the top-level stack has them", () => {
   const source = { path: "shop" };
   const spec = { source, decryption: { secretRef: SECRET_REF } };
   expect(childOf({}, { source, decryption: {} }).child.decryption).toBeUndefined();
-  // `hasOnlySecret` limits the child to the keys in its own Secret.
-  expect(childOf({}, spec).child.decryption?.hasOnlySecret).toBe(true);
+  expect(childOf({}, spec).child.decryption).toEqual({ secretRef: SECRET_REF });
+  expect(childOf({ decryption: {} }, spec).child.decryption?.inheritsAgentKeys).toBe(true);
   expect(childOf({ decryption: { ageKeyFile: "key" } }, spec).child.decryption).toEqual({
     ageKeyFile: "key",
     secretRef: SECRET_REF,
