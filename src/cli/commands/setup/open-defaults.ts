@@ -42,7 +42,7 @@ function ofFamily(family: readonly StackConfig[]): readonly OpenDefault[] {
   }
   const withAgentRights = namesOf(({ serviceAccount }) => serviceAccount === undefined);
   const withParentKey = namesOf(
-    ({ decryption, parent }) => parent !== undefined && !!decryption && !decryption.hasOnlySecret,
+    ({ decryption, tenant }) => tenant !== undefined && decryption?.shareWithTenants === true,
   );
   const unlimited = namesOf(
     ({ allow, parent, serviceAccount }) =>
@@ -58,8 +58,8 @@ function ofFamily(family: readonly StackConfig[]): readonly OpenDefault[] {
     },
     withParentKey !== "" && {
       message: `whoever can commit to ${withParentKey} can use the parent's SOPS keys`,
-      key: "decryption.secretRef",
-      advice: "remove the parent's decryption, and give each child its own decryption.secretRef",
+      key: "decryption.shareWithTenants",
+      advice: "remove decryption.shareWithTenants",
     },
     unlimited !== "" && {
       message: `the Argo CD project of ${unlimited} permits every namespace and kind`,

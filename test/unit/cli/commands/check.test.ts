@@ -41,7 +41,7 @@ test.each<[string, object, readonly string[], object?]>([
   ["a stack that has closed both", CLOSED, []],
   ["a key without children", { ...CLOSED, decryption: {} }, []],
   ["children without a key", { ...CLOSED, ...CHILDREN }, []],
-  ["children with a key", { ...CLOSED, ...CHILDREN, decryption: {} }, ["decryption.secretRef"]],
+  ["children with a key", { ...CLOSED, ...CHILDREN, decryption: {} }, []],
   ["a push", { ...CLOSED, promote: { branch: "production" } }, ["promote.pullRequest"]],
   [
     "an unsigned wave",
