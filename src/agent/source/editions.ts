@@ -15,7 +15,7 @@ interface Edition {
   readonly ref: Test;
 }
 
-const EDITIONS: Readonly<Record<2 | 3 | 4 | typeof EDITION, Edition>> = {
+const EDITIONS: Readonly<Record<2 | 3 | 4 | 5 | typeof EDITION, Edition>> = {
   // Children follow the rules of their tools, and version ranges are read as those tools read them.
   2: {
     writes: ({ children, helm, parent }) =>
@@ -41,6 +41,12 @@ const EDITIONS: Readonly<Record<2 | 3 | 4 | typeof EDITION, Edition>> = {
   5: {
     writes: () => true,
     inputs: ({ helm, parent }) => helm.valuesFrom !== undefined || parent?.tool !== undefined,
+    ref: () => false,
+  },
+  // A tenant inherits no variable from a Secret, so one with a default changes its value.
+  6: {
+    writes: () => true,
+    inputs: ({ substitute, tenant }) => tenant !== undefined && substitute !== undefined,
     ref: () => false,
   },
 };

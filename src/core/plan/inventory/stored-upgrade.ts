@@ -9,7 +9,7 @@ import type { StackStatus } from "../../report/documents/status-document.ts";
  * those rules may alter a running stack, and add its row to `EDITIONS`. A state without an edition has the
  * first.
  */
-export const EDITION = 5;
+export const EDITION = 6;
 
 const holdSchema = z.object({
   /** The edition of the previous agent. The default is the first. */

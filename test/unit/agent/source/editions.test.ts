@@ -107,11 +107,24 @@ test("Helm values that are now read without a final line break wait for the stac
   const release = helmRelease("db", { valuesFrom: [{ kind: "Secret", name: "db" }] });
   const agent = await runParent({ ...FLUX_SOURCES, [A]: release }, FLUX_PARENT, manager);
   const before = valuesOf(agent, "db");
-  await stopEarlierVersion(agent, EDITION - 1);
+  await stopEarlierVersion(agent, 4);
   manager.cluster.put(dataObject("Secret", "db", { "values.yaml": "x: |\n  pw" }));
   expect(await start(agent)).toEqual([]);
   expect(heldIn(agent, "shop-db-helm")).toEqual(["ConfigMap/shop/db"]);
   expect(valuesOf(agent, "db")).toEqual(before);
+});
+
+test("a tenant keeps the value of a variable that it no longer inherits from a Secret", async () => {
+  const manager = runFakeManager();
+  const id = { kind: "Secret", name: "vars", namespace: "shop" };
+  manager.cluster.put(dataObject("Secret", "vars", { V: "secret" }));
+  const spec = { allow: { namespaces: ["shop"] } };
+  const files = { ...child("web", spec), "web/w.yaml": configMapText("w", "${V:=default}") };
+  // The earlier rules passed the parent's Secret on, as if it were a plain variable.
+  const agent = await runParent(files, { substitute: { vars: { V: "secret" } } }, manager);
+  await stopEarlierVersion(agent, 5);
+  expect(await start(agent, { substitute: { from: [id] } })).toEqual([]);
+  expect(heldIn(agent, "web")).toEqual(["ConfigMap/shop/w"]);
 });
 
 describe("what the earlier rules refused, and the new ones accept, waits for the next change", () => {

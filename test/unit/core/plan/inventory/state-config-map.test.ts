@@ -53,7 +53,7 @@ describe("the state ConfigMap", () => {
             applyset.kubernetes.io/tooling: lockstep/1.2.3
             applyset.kubernetes.io/contains-group-kinds: ConfigMap,Deployment.apps
             applyset.kubernetes.io/additional-namespaces: bar,shop
-        data: { revision: c0ffee, status.json: "{}", upgrade: '{"edition":5}' }`),
+        data: { revision: c0ffee, status.json: "{}", upgrade: '{"edition":6}' }`),
     );
   });
 
