@@ -72,6 +72,11 @@ export function areTooComplex(sources: readonly string[]): boolean {
   return false;
 }
 
+/** Splits a pattern into quoted texts, flags, escapes, classes, counted repetitions and single characters. */
+export function tokenizeRegex(source: string): readonly string[] {
+  return source.match(TOKEN) ?? [];
+}
+
 /** What it takes to compile a pattern's character classes, in instructions. */
 function costOfClasses(source: string): number {
   const ranges = IGNORES_CASE.test(source) ? [...source.matchAll(WIDE_RANGE)] : [];
