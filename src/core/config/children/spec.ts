@@ -3,6 +3,7 @@ import { suggestKey } from "../../model/base/spelling.ts";
 import { isJsonObject, type JsonObject, objectAt, valueAt } from "../../model/object/json.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { findConflicts } from "../parsing/conflicts.ts";
+import { findLooseIdentities } from "../parsing/identities.ts";
 import { describeIssue } from "../parsing/issues.ts";
 import type { LocatedYaml } from "../parsing/locations.ts";
 import { normaliseStack } from "../parsing/parser.ts";
@@ -95,6 +96,11 @@ export function parseSpec(
   ];
   if (!parsed.success || problems.length > 0) return { ok: false, problems };
   return { ok: true, value: normaliseStack(parsed.data, "") };
+}
+
+/** The patterns of Flux's objects keep their meaning, so only those of a Stack document must be anchored. */
+export function refuseLooseIdentities({ spec, tool, where }: Declaration): readonly Problem[] {
+  return tool === undefined ? findLooseIdentities(asConfigFile(spec, where), KEY_PREFIX) : [];
 }
 
 export function findRefusedKeys(spec: JsonObject, where: string): readonly Problem[] {

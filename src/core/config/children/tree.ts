@@ -39,7 +39,7 @@ import {
 import { ToolObjectIndex } from "./references.ts";
 import { indexFormerNames } from "./renames.ts";
 import { awaitsClusterSecret, guardApplicationSet } from "./set-guards.ts";
-import { parseSpec } from "./spec.ts";
+import { parseSpec, refuseLooseIdentities } from "./spec.ts";
 import { asRemoved } from "./undeclared.ts";
 
 export { declaresChildren, rootNameOf } from "./names.ts";
@@ -510,12 +510,18 @@ export function restoreFromState(
   return { child, restored: restored.isPartial ? "partial" : "complete" };
 }
 
+/** @param isRecord Set for settings that serve only to read a child's state and to prune it. */
 function configureChild(
   declaration: Declaration,
   parent: StackConfig,
   agentNamespace: string,
+  isRecord = false,
 ): Parsed<ChildConfig> {
-  if (declaration.problems.length > 0) return { ok: false, problems: declaration.problems };
+  const refusals = [
+    ...declaration.problems,
+    ...(isRecord ? [] : refuseLooseIdentities(declaration)),
+  ];
+  if (refusals.length > 0) return { ok: false, problems: refusals };
   const own = parseSpec(declaration, parent.source.url);
   if (!own.ok) return new SecretValues(declaration.object?.secrets ?? []).maskMessages(own);
   const declared = { declaration, own: own.value };
@@ -542,7 +548,7 @@ export function childConfigFromRecord(
   agentNamespace: string,
 ): ChildConfig {
   const declaration = recordedDeclarationOf(recorded);
-  const result = configureChild(declaration, parent, agentNamespace);
+  const result = configureChild(declaration, parent, agentNamespace, true);
   if (result.ok) {
     // Prune only if the parent prunes too. This matches Flux and Argo CD, where a parent that does
     // not prune keeps the child's Kustomization or Application, and so its objects.

@@ -17,6 +17,7 @@ import { withSecretAccount } from "../secret-refs.ts";
 import { inferForge, isApiOnSourceServer } from "../values/forge-address.ts";
 import { adoptBranchOf, expandBranchPattern } from "../values/git.ts";
 import { findConflicts } from "./conflicts.ts";
+import { findLooseIdentities } from "./identities.ts";
 import { describeIssue } from "./issues.ts";
 import { compareLocations, type LocatedYaml, parseLocatedYaml } from "./locations.ts";
 import { warnAboutSlowRegexes } from "./regexes.ts";
@@ -49,6 +50,7 @@ export function parseConfig(
   const problems = [
     ...issues.flatMap((issue) => describeIssue(issue, yaml.value, stackPrefix)),
     ...findConflicts(yaml.value, stackPrefix),
+    ...findLooseIdentities(yaml.value, stackPrefix),
   ].toSorted(compareLocations);
   if (!input.success || problems.length > 0) return { ok: false, problems };
   const warnings = [

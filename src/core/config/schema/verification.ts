@@ -3,8 +3,8 @@ import { optionalString, plainString, section } from "./fields.ts";
 import { secretRefConfig } from "./secret-refs.ts";
 
 const identity = section({
-  issuer: plainString.describe("Go regular expression for the certificate's OIDC issuer."),
-  subject: plainString.describe("Go regular expression for the certificate's identity."),
+  issuer: plainString.describe("Anchored Go regular expression for the certificate's OIDC issuer."),
+  subject: plainString.describe("Anchored Go regular expression for the certificate's identity."),
 });
 
 /** `verify` of a chart or an artifact in a registry. */

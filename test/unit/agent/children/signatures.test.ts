@@ -15,7 +15,7 @@ import { fluxObject } from "../../../support/stack/flux-objects.ts";
 import { childOf } from "../../../support/stack/stack-tree.ts";
 
 const SECRET_REF = { name: "keys", namespace: "flux-system" };
-const IDENTITY = { issuer: "^https://ci$", subject: "^team/" };
+const IDENTITY = { issuer: "https://ci", subject: "team/shop" };
 const OUTAGE = new SourceError("unreachable", "the registry is down");
 
 /** Runs a HelmRelease whose OCIRepository has this `verify`. */
