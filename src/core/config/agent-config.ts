@@ -379,7 +379,7 @@ export interface PromoteConfig {
 /** An entry of `promote.clusters`. */
 export interface WaveCluster {
   readonly name: string;
-  readonly keysFile?: string | undefined;
+  readonly keysFile: string;
   readonly branches?: readonly string[] | undefined;
 }
 

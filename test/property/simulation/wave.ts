@@ -181,7 +181,11 @@ export async function playWave(seed: number): Promise<Pick<WaveScenario, "violat
   }
   const reports = { status: true, every: random.pick(["2s", "10s"]) };
   const other = await runWaveAgent({ reports }, { clockOffsetMs: offset() });
-  const promote = { branch: "production", after: `${AFTER_SECONDS}s`, clusters: ["demo"] };
+  const promote = {
+    branch: "production",
+    after: `${AFTER_SECONDS}s`,
+    clusters: [{ name: "demo", keysFile: "demo.pub" }],
+  };
   const options = { clockOffsetMs: offset(), reportsOf: other.reportBranch };
   const promoting = await runWaveAgent({ promote }, options);
   const scenario = new WaveScenario(random, [promoting, other]);

@@ -18,32 +18,26 @@ const REPLAYED = {
 
 export type SequenceStore = Pick<StateStore, "current" | "write">;
 
-/**
- * Refuses a signed report that is older than one already read. Unsigned reports are not compared: anyone could
- * forge a newer one, and so lock the cluster out.
- */
+/** Refuses a signed report that is older than one already read. */
 export class ReplayGuard {
-  readonly #signedClusters: ReadonlySet<string>;
   readonly #state: SequenceStore;
   /** By `<cluster>/<stack>`. An entry outlasts its file and its branch. */
   readonly #newest = new Map<string, ReportSequence>();
 
   /** @param state It must have been read. */
   constructor(clusters: readonly WaveCluster[], state: SequenceStore) {
-    this.#signedClusters = new Set(
-      clusters.flatMap(({ keysFile, name }) => (keysFile ? name : [])),
-    );
+    const listed = new Set(clusters.map(({ name }) => name));
     this.#state = state;
     for (const entry of state.current?.content.waveReports ?? []) {
       const [, cluster = "", stack, epoch, count] = /^(.+)\/(\S+) (\d+) (\d+)$/.exec(entry) ?? [];
-      if (!this.#signedClusters.has(cluster)) continue;
+      if (!listed.has(cluster)) continue;
       this.#newest.set(`${cluster}/${stack}`, { epoch: Number(epoch), count: Number(count) });
     }
   }
 
   admit(report: BranchReport): BranchReport {
     const { branch, cluster, stack } = report;
-    if (report.kind !== "valid" || !this.#signedClusters.has(cluster)) return report;
+    if (report.kind !== "valid") return report;
     const [key, sequence] = [`${cluster}/${stack}`, sequenceOf(report.file)];
     if (compareSequences(sequence, this.#newest.get(key) ?? sequence) < 0) {
       return { branch, cluster, stack, ...REPLAYED };

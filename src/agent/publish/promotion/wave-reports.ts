@@ -54,9 +54,7 @@ export class WaveReports {
       const found = await statusReader?.read({
         prefix: clusters.some(({ branches }) => branches) ? "" : "lockstep/",
         select: (all) => clusters.flatMap((each) => selectBranches(each, all)),
-        keysFiles: new Map(
-          clusters.flatMap(({ keysFile, name }) => (keysFile ? [[name, keysFile]] : [])),
-        ),
+        keysFiles: new Map(clusters.map(({ keysFile, name }) => [name, keysFile])),
       });
       const reports: WaveReport[] = [];
       for (const each of this.#match(found ?? [], startedAtMs)) {

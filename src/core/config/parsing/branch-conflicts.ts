@@ -114,14 +114,18 @@ function findPromotionConflict(
   );
 }
 
-/** A key that two clusters share lets one report for the other. */
+/** Anyone who can push could forge an unsigned report, and a key that two clusters share lets one report for the other. */
 function* findWaveConflicts(stack: RawValue): Conflicts {
   const names = new Set<unknown>();
   const keysFiles = new Set([stack.text("source", "verify", "keysFile")]);
   for (const entry of stack.at("promote", "clusters").items) {
     const [name = entry.value, keysFile] = [entry.text("name"), entry.text("keysFile")];
     if (names.has(name)) yield entry.conflict("is listed twice", "each cluster once");
-    if (keysFile !== undefined && keysFiles.has(keysFile)) {
+    if (keysFile === undefined) {
+      const expected =
+        "{ name, keysFile }, with the public key of that cluster's reports.signingKeyFile";
+      yield entry.conflict("names no key to verify the cluster's reports", expected);
+    } else if (keysFiles.has(keysFile)) {
       const what = "is also the file of another cluster, or of source.verify";
       yield entry.at("keysFile").conflict(what, "keys that only this cluster has");
     }

@@ -170,9 +170,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
       branch: input.promote.branch,
       afterMs: input.promote.after,
       head: input.promote.pullRequest ? `lockstep/${cluster}/${input.name}.promote` : undefined,
-      clusters: (input.promote.clusters ?? []).map((each) =>
-        typeof each === "string" ? { name: each } : each,
-      ),
+      clusters: input.promote.clusters ?? [],
     },
     windows: input.windows?.map(({ duration, ...keys }) => ({ ...keys, durationMs: duration })),
     serviceAccount: input.serviceAccount && {

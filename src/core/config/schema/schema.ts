@@ -18,7 +18,6 @@ import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { checkReplacedObject, childrenConfig } from "./children.ts";
 import {
   dnsLabel,
-  encodeIssueData,
   kindName,
   optionalFlag,
   optionalString,
@@ -323,13 +322,11 @@ const secrets = section({
     .default([]),
 });
 
-const WAVE_CLUSTER_FORMAT = "a lower-case cluster name, or { name, keysFile, branches: […] }";
-
 const waveCluster = section({
   name: dnsLabel.describe("The other cluster's `cluster.name`."),
-  keysFile: text(STRING_CHECKS.plain)
-    .optional()
-    .describe("SSH public keys, one of which must sign the other cluster's reports."),
+  keysFile: text(STRING_CHECKS.plain).describe(
+    "SSH public keys, one of which must sign the other cluster's reports.",
+  ),
   branches: z
     .array(text(checkBranch))
     .min(1)
@@ -347,9 +344,9 @@ const promote = section({
     .default(false)
     .describe("Open a pull request instead of pushing. Needs `reports.pullRequest`."),
   clusters: z
-    .array(z.union([dnsLabel, waveCluster], { error: () => encodeIssueData(WAVE_CLUSTER_FORMAT) }))
+    .array(waveCluster)
     .optional()
-    .describe("Other clusters that must report the commit healthy for `after`: names or mappings."),
+    .describe("Other clusters that must report the commit healthy for `after`."),
 });
 
 const stack = section({

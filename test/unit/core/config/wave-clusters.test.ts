@@ -16,12 +16,14 @@ stacks:
 }
 
 test.each([
-  ["[north, { name: east, keysFile: k }]", '[{"name":"north"},{"name":"east","keysFile":"k"}]'],
-  ["[north, { name: north }]", "is listed twice"],
+  ["[{ name: east, keysFile: k }]", '[{"name":"east","keysFile":"k"}]'],
+  ["[north]", "reports.signingKeyFile"],
+  ["[{ name: north, branches: [reports] }]", "reports.signingKeyFile"],
+  ["[{ name: north, keysFile: a }, { name: north, keysFile: b }]", "is listed twice"],
   ["[{ name: a, keysFile: k }, { name: b, keysFile: k }]", "keys that only this cluster has"],
   ["[{ name: a, keysFile: people }]", "keys that only this cluster has"],
   ["[{ name: a, keyFile: k }]", "keysFile"],
-  ["[North]", "lower-case"],
+  ["[{ name: North, keysFile: k }]", "lower-case"],
 ])("promote.clusters: %s gives %s", (clusters, expected) => {
   expect(parseClusters(clusters)).toContain(expected);
 });

@@ -20,7 +20,7 @@ async function runProposed({ hasNorth = false } = {}) {
   const promote = { branch: "production", after: "4s", pullRequest: true };
   const west = await runWaveAgent(
     {
-      promote: { ...promote, ...(north && { clusters: ["demo"] }) },
+      promote: { ...promote, ...(north && { clusters: [{ name: "demo", keysFile: "demo.pub" }] }) },
       reports: { pullRequest: { forge: "gitea", tokenFile: "/token" } },
       gates: { progressDeadline: "3s" },
     },

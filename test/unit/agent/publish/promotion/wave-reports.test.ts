@@ -64,14 +64,14 @@ test.each([
   ["on the branch of a pull request", {}, report({}, `${BRANCH}.hotfix`)],
   ["of another cluster on its branch", {}, report({ cluster: "south" })],
 ])("a report %s does not count for a cluster", async (_, settings, found) => {
-  expect(await openWave([{ name: "north", ...settings }]).kinds(found)).toBe("missing");
+  expect(await openWave([{ ...SIGNED[0], ...settings }]).kinds(found)).toBe("missing");
 });
 
 test.each([
   ["is listed", { branches: [BRANCH, `${BRANCH}2`] }, []],
   ["has had a report", {}, [report({}, `${BRANCH}2`)]],
 ])("a branch that %s must have one", async (_, settings, earlier) => {
-  const { kinds } = openWave([{ name: "north", ...settings }]);
+  const { kinds } = openWave([{ ...SIGNED[0], ...settings }]);
   await kinds(...earlier);
   expect(await kinds(report())).toBe("valid,missing");
 });
@@ -123,11 +123,11 @@ describe("signed reports", () => {
     expect(await openWave(SIGNED).kinds(numbered(0, 2), other)).toBe("valid,valid");
   });
 
-  test("are forgotten without the keysFile, and unsigned ones are not compared", async () => {
+  test("are forgotten once their cluster is no longer listed", async () => {
     const { kinds, restart } = openWave(SIGNED);
     await kinds(numbered(0, 3));
-    restart([{ name: "north" }]);
-    expect([await kinds(numbered(0, 2)), await kinds(numbered(0, 1))]).toEqual(["valid", "valid"]);
+    restart([{ name: "south", keysFile: "south.pub" }]);
+    await kinds();
     restart();
     expect(await kinds(numbered(0, 0))).toBe("valid");
   });

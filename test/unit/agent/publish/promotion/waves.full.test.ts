@@ -213,7 +213,7 @@ describe("a promotion by pull request", () => {
 
 async function runWave() {
   const north = await runWaveAgent({ reports: REPORTS }, { clockOffsetMs: 3_600_000 });
-  const promote = { ...PROMOTE, clusters: ["demo"] };
+  const promote = { ...PROMOTE, clusters: [{ name: "demo", keysFile: "demo.pub" }] };
   const west = await runWaveAgent({ promote }, { reportsOf: north.reportBranch });
   async function run(seconds: number): Promise<void> {
     await runSeconds(seconds, west, north);
