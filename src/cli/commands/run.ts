@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Replica } from "../../agent/manager/replica.ts";
 import type { PassOutcome } from "../../agent/reconcile/pass.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { refuseOpenPage } from "../../core/config/access/open-page.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
@@ -14,6 +15,7 @@ import type { CommandOptions } from "../arguments/command.ts";
 import type { CommandContext, RunningEmbedded } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { ConfigWatcher } from "../context/config-watcher.ts";
+import { showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { type ProgressDisplay, startProgress } from "../progress/display.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
@@ -29,6 +31,8 @@ export async function runUntilStopped(
   initialConfig: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
+  const problems = refuseOpenPage(initialConfig.config, options.config);
+  if (problems.length > 0) return showValidationErrors(options, problems, context);
   const watcher = new ConfigWatcher(options, initialConfig, context);
   const stopWatching = context.watchConfig(options.config, async () => watcher.reload());
   try {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import pLimit from "p-limit";
+import { refuseOpenPage } from "../../core/config/access/open-page.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
@@ -69,7 +70,10 @@ export class ConfigWatcher {
     const result = parseConfigFile(file, this.#options, {
       log: { ...log, warn: (warning) => void warnings.push(warning) },
     });
-    if (!result.ok) return result.problems.map(describeValidationError).join("; ");
+    const problems = result.ok
+      ? refuseOpenPage(result.value.config, this.#options.config)
+      : result.problems;
+    if (!result.ok || problems.length > 0) return problems.map(describeValidationError).join("; ");
     if (!isDeepStrictEqual(result.value, this.#current)) {
       for (const warning of warnings) log.warn(warning);
       log.info("the configuration changed; reloading");

@@ -43,6 +43,7 @@ function* findInConfig(config: RawValue): Conflicts {
     yield* findRootConflicts(stack);
   }
   yield* findListenerConflicts(config.at("agent"));
+  yield* findLoginConflicts(config.at("agent"));
   yield* findUnusedClusterKeys(config.at("cluster"));
 }
 
@@ -168,6 +169,13 @@ function* findPruneConflicts(prune: RawValue): Conflicts {
   const what = "cannot be combined with prune.allowKinds, of which it is an alias";
   const expected = "only allowKinds, with every protected kind that Lockstep may delete";
   yield* prune.reject(["protected"], what, expected);
+}
+
+function* findLoginConflicts(agent: RawValue): Conflicts {
+  const publicPage = agent.at("publicPage");
+  if (publicPage.value === true && agent.has("auth")) {
+    yield publicPage.conflict("cannot be combined with agent.auth", "only one of them");
+  }
 }
 
 /** Checks that each listener has a port of its own, and that `agent.hooks` has a secret. */

@@ -9,7 +9,7 @@ import {
 } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { argoClusterConfig } from "./argocd.ts";
-import { section, text, wholeNumber } from "./fields.ts";
+import { optionalFlag, section, text, wholeNumber } from "./fields.ts";
 
 const dnsLabel = text(STRING_CHECKS.dnsLabel);
 const plainString = text(STRING_CHECKS.plain);
@@ -119,6 +119,9 @@ export const agentConfig = section({
     .optional()
     .describe("URL at which users open the status page, for links. If unset, `agent.page`."),
   auth: auth.optional(),
+  publicPage: optionalFlag.describe(
+    "If `true`, `agent.page` may be beyond loopback without `agent.auth`.",
+  ),
   probes: listenAddress(DEFAULTS.probes).describe(
     "Address of `/healthz`, `/readyz` and `/metrics`.",
   ),

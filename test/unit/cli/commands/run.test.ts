@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/commands/run.ts";
+import { parseConfigFile } from "../../../../src/cli/context/config.ts";
+import { ConfigWatcher } from "../../../../src/cli/context/config-watcher.ts";
 import { paintLine } from "../../../../src/cli/terminal/line.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
@@ -108,4 +110,54 @@ test("a child that cannot start is tried again, and does not stop the agent", as
   const { code, stderr } = await runWithFailingStack("web");
   expect(code).toBe(0);
   expect(stderr.match(/the stack cannot start: no such scheme/g)?.length).toBeGreaterThan(1);
+});
+
+function configWith(agent: object): string {
+  const stacks = [{ name: "shop", source: { url: "https://git.example/team/shop" } }];
+  return JSON.stringify({ cluster: { name: "demo", connect: "kubeconfig" }, agent, stacks });
+}
+
+/** Runs an agent that is stopped already, so that it opens no port. */
+async function startWith(agent: object): Promise<LockstepResult> {
+  return runFakeCommand(openFakeStack(), "run", {
+    files: { "agent.config.yaml": configWith(agent) },
+    overrides: { signal: AbortSignal.abort(), watchConfig: () => () => undefined },
+  });
+}
+
+test.each(["0.0.0.0:8080", "[::]:8080", "192.0.2.1:8080", "lockstep.example:8080"])(
+  "the agent does not start with a page at %s that has no login",
+  async (page) => {
+    const { code, stderr } = await startWith({ page });
+    expect(stderr).toContain("agent.publicPage: true");
+    expect(code).toBe(2);
+  },
+);
+
+test.each([
+  {},
+  { page: "[::1]:8080" },
+  { page: "0.0.0.0:8080", auth: {} },
+  { page: "0.0.0.0:8080", publicPage: true },
+])("the agent starts with %j", async (agent) => {
+  expect((await startWith(agent)).code).toBe(0);
+});
+
+test("a page cannot be public and have a login", async () => {
+  const { stderr } = await startWith({ auth: {}, publicPage: true });
+  expect(stderr).toContain("agent.publicPage cannot be combined with agent.auth");
+});
+
+test("a running agent keeps its login if an edit removes it from a page that others can reach", async () => {
+  const log = { debug() {}, info() {}, warn() {}, error() {} };
+  const [options, page] = [{ config: "agent.config.yaml" }, "0.0.0.0:8080"];
+  const initial = parseConfigFile({ ok: true, value: configWith({ page, auth: {} }) }, options, {
+    log,
+  }).value;
+  const watcher = new ConfigWatcher(options, initial, {
+    log,
+    readConfig: async () => ({ ok: true, value: configWith({ page }) }),
+  });
+  expect(await watcher.reload()).toBe(false);
+  expect(watcher.current).toBe(initial);
 });
