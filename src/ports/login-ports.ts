@@ -17,10 +17,20 @@ export interface AccessReviews {
   isAllowed(identity: UserIdentity, permission: Permission): Promise<boolean>;
 }
 
+/** A token whose issuer can say later whether it has been revoked. */
+export interface RevocableToken {
+  readonly issuer: "cluster" | "provider";
+  readonly text: string;
+  /** When it expires, in epoch milliseconds. */
+  readonly endsAtMs: number;
+}
+
 export interface VerifiedLogin {
   readonly identity: UserIdentity;
   /** When its token expires, in epoch milliseconds. */
   readonly endsAtMs: number;
+  /** Unset for an OpenID provider that cannot be asked about its tokens. */
+  readonly token?: RevocableToken | undefined;
 }
 
 /** The authorization code flow of an OpenID provider. Methods throw `SourceError`. */
@@ -28,4 +38,6 @@ export interface IdentityProvider {
   /** Where to send the browser, and a secret that only this browser may keep until it returns. */
   begin(): Promise<{ readonly url: string; readonly secret: string }>;
   finish(query: URLSearchParams, secret: string): Promise<VerifiedLogin>;
+  /** Whether the provider now refuses an access token that it has accepted. */
+  isRevoked(token: string): Promise<boolean>;
 }

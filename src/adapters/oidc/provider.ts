@@ -14,6 +14,8 @@ const LIMITS = {
   responseBytes: 1024 * 1024,
   discoveryMs: 60_000,
   detailLength: 500,
+  /** An access token is not asked about this close to its end, when its expiry could pass for a revocation. */
+  clockSkewMs: 30_000,
 } as const;
 
 /**
@@ -95,6 +97,7 @@ export function openIdentityProvider(oidc: OidcConfig, options: ProviderOptions)
         const url = new URL(`${redirectUrl}?${query.toString()}`);
         return withEitherMethod(credentials, async (each) => finishFlow(each, oidc, url, secret));
       }),
+    isRevoked: async (token) => use(async (each) => isRevoked(await connect(each), token)),
   };
 }
 
@@ -130,24 +133,43 @@ async function finishFlow(
   if (claims === undefined) throw new Error("the response has no ID token");
   const endsAtMs = claims.exp * 1000;
   const endpoint = provider.serverMetadata().userinfo_endpoint;
-  if (endpoint === undefined || (oidc.usernameClaim in claims && oidc.groupsClaim in claims)) {
-    return { identity: identityOf(claims, oidc), endsAtMs };
-  }
-  // Some providers keep the claims of a scope out of the ID token.
-  const identity = await openid.fetchUserInfo(provider, tokens.access_token, claims.sub).then(
-    (userInfo) => identityOf({ ...userInfo, ...claims }, oidc),
+  if (endpoint === undefined) return { identity: identityOf(claims, oidc), endsAtMs };
+  const hasAllClaims = oidc.usernameClaim in claims && oidc.groupsClaim in claims;
+  const { access_token: text, expires_in: seconds } = tokens;
+  const tokenEndsAtMs = seconds === undefined ? endsAtMs : Date.now() + seconds * 1000;
+  // Some providers keep the claims of a scope out of the ID token. Success also shows that a later
+  // refusal of the access token means that it was revoked.
+  return openid.fetchUserInfo(provider, text, claims.sub).then(
+    (userInfo) => ({
+      identity: identityOf(hasAllClaims ? claims : { ...userInfo, ...claims }, oidc),
+      endsAtMs,
+      token: { issuer: "provider", text, endsAtMs: tokenEndsAtMs - LIMITS.clockSkewMs },
+    }),
     (error: unknown) => {
       if (!(error instanceof Error)) throw error;
+      if (hasAllClaims) return { identity: identityOf(claims, oidc), endsAtMs };
       const failure = `the userinfo endpoint ${endpoint} failed: ${describeError(error)}`;
       if (!(oidc.usernameClaim in claims)) {
         throw new Error(`the ID token lacks the claim ${oidc.usernameClaim}, and ${failure}`);
       }
       // RBAC only grants, so a user without groups has no right too many.
       const warning = `the ID token lacks the claim ${oidc.groupsClaim}, and ${failure}`;
-      return { warning, ...identityOf(claims, oidc) };
+      return { identity: { warning, ...identityOf(claims, oidc) }, endsAtMs };
     },
   );
-  return { identity, endsAtMs };
+}
+
+/** The userinfo endpoint answers 401 to a revoked token (RFC 6750, section 3.1). */
+async function isRevoked(provider: openid.Configuration, token: string): Promise<boolean> {
+  const url = new URL(provider.serverMetadata().userinfo_endpoint ?? "");
+  const { status } = await openid
+    .fetchProtectedResource(provider, token, url, "GET")
+    .catch((error: unknown) => {
+      if (error instanceof openid.WWWAuthenticateChallengeError) return error;
+      throw error;
+    });
+  if (status !== 200 && status !== 401) throw new Error(`the userinfo endpoint answered ${status}`);
+  return status === 401;
 }
 
 function isInvalidClient(error: unknown): error is openid.ResponseBodyError {

@@ -1,5 +1,6 @@
 import type { Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
+import { dequal } from "dequal";
 import type { LiveView } from "../../agent/manager/live-view.ts";
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
 import type { WebResponse } from "../http/response.ts";
@@ -75,7 +76,8 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     async function isStillAllowed(): Promise<boolean> {
       const [current] = await Promise.all([logins.identify(request), visitor.refresh()]);
       if (route.hasButtons === true) await visitor.refreshVerbs(stack);
-      return current !== undefined && (await findDenial(route, visit, needs)) === undefined;
+      // The stream's rights are those of its first identity, whose groups may have changed.
+      return dequal(current, identity) && (await findDenial(route, visit, needs)) === undefined;
     }
     return {
       ...reply,

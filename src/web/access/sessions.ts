@@ -7,7 +7,8 @@ import { type JsonObject, parseJson, textAt } from "../../core/model/object/json
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
-import type { VerifiedLogin } from "../../ports/login-ports.ts";
+import type { RevocableToken, VerifiedLogin } from "../../ports/login-ports.ts";
+import { sealToken, unsealToken } from "./sealed-token.ts";
 
 /** `cacheMs` is how long another replica may accept a session that has ended. */
 const LIMITS = { perUser: 10, bytes: 700_000, cacheMs: 2_000 } as const;
@@ -17,6 +18,10 @@ const sessionsSchema = z.array(
   z.object({
     hash: z.string(),
     endsAtMs: z.number(),
+    /** Its `text` is encrypted. The key is required, so that no session escapes the review of its token. */
+    token: z
+      .object({ issuer: z.enum(["cluster", "provider"]), text: z.string(), endsAtMs: z.number() })
+      .nullable(),
     identity: z.object({
       username: z.string(),
       groups: texts,
@@ -26,7 +31,10 @@ const sessionsSchema = z.array(
     }),
   }),
 );
-type StoredSession = VerifiedLogin & { readonly hash: string };
+type StoredSession = Omit<VerifiedLogin, "token"> & {
+  readonly hash: string;
+  readonly token: RevocableToken | null;
+};
 
 export function randomKey(): string {
   return randomBytes(32).toString("base64url");
@@ -42,7 +50,8 @@ interface SessionOptions {
 
 /**
  * The sessions of all replicas, in one Secret. A cookie is a random key, of which the Secret has only
- * a hash, so read access to it is not enough to log in. Methods throw `ClusterError`.
+ * a hash. That key also encrypts the login's token, so read access to the Secret is not enough to log in.
+ * Methods throw `ClusterError`.
  */
 export class SessionStore {
   readonly #options: SessionOptions;
@@ -66,7 +75,12 @@ export class SessionStore {
       const readCount = this.#readCount;
       await this.#inTurn(async () => readCount === this.#readCount && this.#read());
     }
-    return lookUp();
+    const stored = lookUp();
+    if (stored === undefined) return undefined;
+    const { identity, endsAtMs, token } = stored;
+    if (token === null) return { identity, endsAtMs };
+    const text = unsealToken(token.text, key);
+    return text === undefined ? undefined : { identity, endsAtMs, token: { ...token, text } };
   }
 
   /** Ends the oldest sessions if there are too many. @returns the key for the cookie. */
@@ -75,25 +89,29 @@ export class SessionStore {
       const own = sessions.filter((each) => each.identity.username === login.identity.username);
       const surplus = own.slice(LIMITS.perUser - 1);
       const others = sessions.filter((each) => !surplus.includes(each));
-      return takeFitting([{ ...login, hash: this.#hashOf(key) }, ...others], LIMITS.bytes);
+      return takeFitting([this.#toStored(login, key), ...others], LIMITS.bytes);
     });
     return key;
   }
 
-  /** Gives a session a new key and end. Of several replicas that try, one succeeds. */
-  async replace(key: string, newKey: string, endsAtMs: number): Promise<boolean> {
+  /** Gives a session a new key and content. Of several replicas that try, one succeeds. */
+  async replace(key: string, newKey: string, login: VerifiedLogin): Promise<boolean> {
     const hash = this.#hashOf(key);
     let isFound = false;
     await this.#change((sessions) => {
       isFound = sessions.some((each) => each.hash === hash);
-      const replacement = { endsAtMs, hash: this.#hashOf(newKey) };
-      return sessions.map((each) => (each.hash === hash ? { ...each, ...replacement } : each));
+      return sessions.map((each) => (each.hash === hash ? this.#toStored(login, newKey) : each));
     });
     return isFound;
   }
 
   async end(key: string): Promise<void> {
     await this.#change((sessions) => sessions.filter(({ hash }) => hash !== this.#hashOf(key)));
+  }
+
+  #toStored({ identity, endsAtMs, token }: VerifiedLogin, key: string): StoredSession {
+    const sealed = token === undefined ? null : { ...token, text: sealToken(token.text, key) };
+    return { identity, endsAtMs, hash: this.#hashOf(key), token: sealed };
   }
 
   #hashOf(key: string): string {
@@ -123,7 +141,7 @@ export class SessionStore {
     await retryConflicts(async () =>
       this.#inTurn(async () => {
         const live = await this.#read();
-        const sessions = change(this.#sessions.filter(({ endsAtMs }) => endsAtMs > now()));
+        const sessions = change(withoutExpired(this.#sessions, now()));
         const { name, namespace } = ref.id;
         const version = live && { uid: uidOf(live), resourceVersion: resourceVersionOf(live) };
         const metadata = { name, namespace, ...version };
@@ -134,4 +152,14 @@ export class SessionStore {
       }),
     );
   }
+}
+
+/** With `sessionLength`, a session may outlast its token, which then only takes up space. */
+function withoutExpired(
+  sessions: readonly StoredSession[],
+  nowMs: number,
+): readonly StoredSession[] {
+  return sessions
+    .filter(({ endsAtMs }) => endsAtMs > nowMs)
+    .map((each) => (each.token && each.token.endsAtMs <= nowMs ? { ...each, token: null } : each));
 }

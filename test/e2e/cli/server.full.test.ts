@@ -156,6 +156,19 @@ describeReal("commands with --server, under the generated roles", () => {
     expect((await remote("resume --all")).stdout).toMatch(/^alpha: resumed.*\nbravo: resumed/);
   });
 
+  test("a pasted token's session ends with its service account", async () => {
+    await run("create serviceaccount guest");
+    const body = new URLSearchParams({ token: await run("create token guest") });
+    const login = await fetch(`${server}/login`, { method: "POST", body, redirect: "manual" });
+    const headers = { cookie: login.headers.get("set-cookie")?.split(";")[0] ?? "" };
+    async function readStatusCode(): Promise<number> {
+      return (await fetch(`${server}/me`, { headers })).status;
+    }
+    expect(await readStatusCode()).toBe(200);
+    await run("delete serviceaccount guest");
+    await expect.poll(readStatusCode, { interval: 1_000, timeout: 40_000 }).toBe(401);
+  });
+
   test("a command's polls may reach two replicas in turn, from their start on", async () => {
     await agent.restart();
     server = agent.workspace.pageUrl;

@@ -16,12 +16,13 @@ function signToken(claims: object): string {
   return `${content}.${sign("sha256", Buffer.from(content), privateKey).toString("base64url")}`;
 }
 
-/** A provider that offers both ways to send the secret, takes only `method`, and refuses userinfo. */
+/** A provider that offers both ways to send the secret, takes only `method`, and at first refuses userinfo. */
 async function setUp(method: string, claims: object, settings = {}) {
   const tried: string[] = [];
+  const userInfo = { status: 401 };
   async function answer(request: IncomingMessage): Promise<[number, object]> {
     if (request.url === "/keys") return [200, { keys: [publicKey.export({ format: "jwk" })] }];
-    if (request.url === "/userinfo") return [401, {}];
+    if (request.url === "/userinfo") return [userInfo.status, { sub: "ada" }];
     if (request.url !== "/token") return [200, metadata];
     const used = request.headers.authorization === undefined ? "post" : "basic";
     tried.push(used);
@@ -58,12 +59,19 @@ async function setUp(method: string, claims: object, settings = {}) {
     pageUrl: "http://127.0.0.1",
     read: () => SECRET,
   });
-  async function logIn() {
+  async function finish() {
     const { url, secret } = await provider.begin();
     const { state, nonce } = Object.fromEntries(new URL(url).searchParams);
-    return (await provider.finish(new URLSearchParams({ code: nonce, state }), secret)).identity;
+    return provider.finish(new URLSearchParams({ code: nonce, state }), secret);
   }
-  return { issuer, logIn, tried };
+  return {
+    issuer,
+    finish,
+    logIn: async () => (await finish()).identity,
+    provider,
+    tried,
+    userInfo,
+  };
 }
 
 test.each([
@@ -93,4 +101,21 @@ test("if userinfo fails, the user logs in without groups, and a warning names th
 test("if userinfo fails and the ID token lacks the name, the login fails", async () => {
   const { logIn } = await setUp("post", {}, { usernameClaim: "email" });
   await expect(logIn()).rejects.toThrow(/lacks the claim email, and the userinfo endpoint/);
+});
+
+test("a token is revoked once userinfo refuses it, but not if that fails", async () => {
+  const { finish, provider, userInfo } = await setUp("post", { groups: [] });
+  userInfo.status = 200;
+  const { token } = await finish();
+  expect(await provider.isRevoked(token.text)).toBe(false);
+  userInfo.status = 503;
+  await expect(provider.isRevoked(token.text)).rejects.toThrow("503");
+  userInfo.status = 401;
+  expect(await provider.isRevoked(token.text)).toBe(true);
+});
+
+test("a token that userinfo refuses from the start is not asked about later", async () => {
+  const login = await (await setUp("post", { groups: [] })).finish();
+  expect(login.token).toBeUndefined();
+  expect(login.identity.warning).toBeUndefined();
 });

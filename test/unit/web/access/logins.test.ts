@@ -1,12 +1,21 @@
+import { createHash } from "node:crypto";
 import { describe, expect, test } from "vitest";
-import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { Logins } from "../../../../src/web/access/logins.ts";
 
 const ALICE = { username: "alice", groups: [] };
 const HOUR_MS = 3_600_000;
 
 function setUp() {
-  const world = { nowMs: 0, secret: undefined, isDown: false, isRevoked: false, requests: [] };
+  const world = {
+    nowMs: 0,
+    secret: undefined,
+    isDown: false,
+    isRevoked: false,
+    isProviderDown: false,
+    identity: ALICE,
+    requests: [],
+  };
   const cluster = {
     async read() {
       world.requests.push("read");
@@ -25,13 +34,19 @@ function setUp() {
   };
   async function reviewToken(_: string, audiences: readonly string[]) {
     world.requests.push(`review for ${audiences.join()}`);
-    return world.isRevoked ? undefined : ALICE;
+    return world.isRevoked ? undefined : world.identity;
+  }
+  async function isRevoked(token: string) {
+    world.requests.push(`ask about ${token}`);
+    if (world.isProviderDown) throw new SourceError("unauthorized", "no answer");
+    return world.isRevoked;
   }
   function openReplica(config = {}, url?: string): Logins {
     return new Logins({
       config: { audiences: ["page"], ...config },
       agent: { name: "lockstep", namespace: "agents" },
-      log: { info() {} },
+      log: { info() {}, warn() {} },
+      provider: { isRevoked },
       now: () => world.nowMs,
       reviews: { reviewToken },
       cluster,
@@ -109,6 +124,89 @@ describe("a session", () => {
     expect(logins.cookie("session", "key", 1_000)).toBe(
       "__Host-lockstep-session=key; Path=/; Max-Age=1; HttpOnly; SameSite=Lax; Secure",
     );
+  });
+});
+
+/** Logs in with a pasted token. @returns a request of the browser, and one of a command that it has logged in. */
+async function pasteToken(logins: Logins) {
+  const header = await logins.beginSession(await logins.reviewToken("pasted-token"));
+  const browser = { headers: { cookie: header.split(";")[0] } };
+  const challenge = createHash("sha256").update("verifier").digest("base64url");
+  const code = await logins.issueCode(await logins.findSession(browser), challenge);
+  return { browser, command: bearer((await logins.redeemCode(code, "verifier")).token) };
+}
+
+describe("the session of a pasted token", () => {
+  test.each(["browser", "command"])("ends for a %s once the token is revoked", async (client) => {
+    const { logins, openReplica, world } = setUp();
+    const request = (await pasteToken(logins))[client];
+    expect(await openReplica().identify(request)).toEqual(ALICE);
+    Object.assign(world, { isRevoked: true, nowMs: 15_000 });
+    expect(await openReplica().identify(request)).toBeUndefined();
+    expect(await logins.identify(request)).toBeUndefined();
+  });
+
+  test("logs in no command once the token is revoked", async () => {
+    const { logins, world } = setUp();
+    const { browser } = await pasteToken(logins);
+    Object.assign(world, { isRevoked: true, nowMs: 15_000 });
+    expect(await logins.findSession(browser)).toBeUndefined();
+  });
+
+  test("has the groups that the cluster now gives the token", async () => {
+    const { logins, world } = setUp();
+    const { browser } = await pasteToken(logins);
+    Object.assign(world, { identity: { ...ALICE, groups: ["guests"] }, nowMs: 15_000 });
+    expect((await logins.identify(browser)).groups).toEqual(["guests"]);
+  });
+
+  test("does not count if its stored token is damaged or missing", async () => {
+    const { logins, openReplica, world } = setUp();
+    const { browser } = await pasteToken(logins);
+    const sessions = JSON.parse(atob(world.secret.data.sessions));
+    for (const token of [{ ...sessions[1].token, text: "" }, sessions[0].token, undefined]) {
+      world.secret.data.sessions = btoa(JSON.stringify([{ ...sessions[1], token }]));
+      expect(await openReplica().identify(browser)).toBeUndefined();
+    }
+  });
+});
+
+describe("the session of a provider's user", () => {
+  async function setUpSession() {
+    const { logins, world } = setUp();
+    const token = { issuer: "provider", text: "access", endsAtMs: HOUR_MS };
+    const login = { identity: ALICE, endsAtMs: HOUR_MS, token };
+    const header = await logins.beginSession(login, 10 * HOUR_MS);
+    const request = { headers: { cookie: header.split(";")[0] } };
+    return { logins, world, identify: async () => logins.identify(request) };
+  }
+
+  test("ends for good within a minute after the provider has revoked its token", async () => {
+    const { identify, world } = await setUpSession();
+    await identify();
+    Object.assign(world, { isRevoked: true, nowMs: 59_999 });
+    expect(await identify()).toEqual(ALICE);
+    world.nowMs += 1;
+    expect(await identify()).toBeUndefined();
+    world.nowMs = 2 * HOUR_MS;
+    expect(await identify()).toBeUndefined();
+  });
+
+  test("gives up the space of its expired token at the next login", async () => {
+    const { identify, logins, world } = await setUpSession();
+    world.nowMs = HOUR_MS;
+    await logIn(logins);
+    expect(atob(world.secret.data.sessions)).not.toContain("provider");
+    expect(await identify()).toEqual(ALICE);
+  });
+
+  test.each([
+    ["the provider is down", { isProviderDown: true }],
+    ["its token has merely expired", { isRevoked: true, nowMs: HOUR_MS }],
+  ])("goes on if %s", async (_, change) => {
+    const { identify, world } = await setUpSession();
+    Object.assign(world, change);
+    expect(await identify()).toEqual(ALICE);
   });
 });
 
