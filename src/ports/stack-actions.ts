@@ -40,7 +40,7 @@ export interface CommandRequest {
 export interface ActionResult {
   /** Only `done` changes anything. `plan-changed` comes with the new plan. */
   readonly outcome: "done" | "planned" | "plan-changed" | "invalid" | "refused" | "denied";
-  /** What the command of the same name would print. */
+  /** What the command of the same name would print. Empty if the request's own verb is `denied`. */
   readonly message: string;
   /** `message` for the page to draw, if it has a plan. */
   readonly blocks?: readonly PlanBlock[];
@@ -63,8 +63,11 @@ export interface StackScope {
   readonly name: string;
 }
 
-/** Whether the user may take the action on these stacks too. If not, its outcome is `denied`. */
-export type ReachCheck = (stacks: readonly StackScope[]) => Promise<boolean>;
+/**
+ * Whether the user may take the action on these stacks too. If not, its outcome is `denied`.
+ * @param verb Asks for this verb instead of the request's.
+ */
+export type ReachCheck = (stacks: readonly StackScope[], verb?: Action) => Promise<boolean>;
 
 /** @throws {AgentError} */
 export type StackActions = (request: ActionRequest, mayReach: ReachCheck) => Promise<ActionResult>;

@@ -1,6 +1,11 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
-import { type Suspension, withRevision } from "../../core/plan/inventory/state-config-map.ts";
+import {
+  activeSuspension,
+  endsBefore,
+  type Suspension,
+  withRevision,
+} from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import {
@@ -35,6 +40,26 @@ export async function suspendStack(
   await stack.state.request(() => ({
     suspension: suspension === undefined ? undefined : { ...suspension, since },
   }));
+}
+
+/**
+ * Like `suspendStack`, but never shortens the stack's own suspension, even one that begins meanwhile.
+ * @returns the longer suspension, if it has stayed in force.
+ * @throws {ClusterError}
+ */
+export async function extendSuspension(
+  { setup, state }: Reconciler,
+  request: Pick<Suspension, "reason" | "until">,
+): Promise<Suspension | undefined> {
+  const nowMs = setup.ports.clock.now();
+  let longer: Suspension | undefined;
+  state.invalidate();
+  await state.request((newest) => {
+    const current = activeSuspension(newest, nowMs);
+    longer = current && endsBefore(request, current) ? current : undefined;
+    return longer ? {} : { suspension: { ...request, since: new Date(nowMs).toISOString() } };
+  });
+  return longer;
 }
 
 /** Records who acted, in the state ConfigMap and in an Event about it. @throws {ClusterError} */

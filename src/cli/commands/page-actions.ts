@@ -3,6 +3,7 @@ import type { Replica } from "../../agent/manager/replica.ts";
 import {
   confirmPrune,
   confirmReset,
+  extendSuspension,
   recordAction,
   requestSync,
   suspendStack,
@@ -26,7 +27,7 @@ import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
 import { formatTime, timeText } from "../../core/model/base/time.ts";
-import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { activeSuspension, type Suspension } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
@@ -44,6 +45,7 @@ import type {
   ActionResult,
   ReachCheck,
   StackActions,
+  StackScope,
 } from "../../ports/stack-actions.ts";
 import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -97,6 +99,7 @@ export async function openStackActions(
         options,
         checkReach: checkReach.bind(undefined, run),
         readPlans: readPlans.bind(undefined, run),
+        suspend: suspendAsUser.bind(undefined, run),
       };
       const result =
         (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
@@ -134,7 +137,8 @@ export async function openStackActions(
 }
 
 const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>>> = {
-  async suspend({ stack, request, context }) {
+  async suspend(run) {
+    const { request, context } = run;
     if (request.until !== undefined && !isEndTime(request.until)) {
       return {
         outcome: "invalid",
@@ -142,14 +146,14 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       };
     }
     const suspension = suspensionOf(
-      { ...commandOf(request), name: "suspend", until: request.until },
+      { reason: describeActor(request), until: request.until },
       context.now(),
     );
-    if (Date.parse(suspension?.until ?? "") <= context.now()) {
+    if (Date.parse(suspension.until) <= context.now()) {
       return { outcome: "invalid", message: "until: is in the past" };
     }
-    await suspendStack(stack, suspension);
-    return done(renderSuspension({ stack: request.stack, suspension }, "text"));
+    const denial = await suspendAsUser(run, suspension);
+    return denial ?? done(renderSuspension({ stack: request.stack, suspension }, "text"));
   },
 
   async resume(run) {
@@ -354,6 +358,42 @@ async function checkReach(
     namespace: accessNamespaceOf(each, agentNamespace),
   }));
   return (await mayReach(scopes)) ? undefined : { outcome: "denied", message: "" };
+}
+
+/**
+ * To shorten a suspension is to resume the stack later, so it takes the same rights.
+ * @returns `undefined` if the suspension is stored.
+ */
+async function suspendAsUser(
+  run: ActionRun,
+  suspension: Pick<Suspension, "reason" | "until">,
+): Promise<ActionResult | undefined> {
+  const longer = await extendSuspension(run.stack, suspension);
+  if (longer === undefined) return undefined;
+  const denial = await checkResume(run);
+  if (denial === undefined) await suspendStack(run.stack, suspension);
+  if (denial?.outcome !== "denied") return denial;
+  const { stack, user } = run.request;
+  const end = longer.until === "" ? "it is resumed" : timeText(longer.until);
+  const message = `${stack} is suspended until ${end}. To shorten that, ${user} needs the verb resume on it and on each stack below it.`;
+  return { ...denial, message };
+}
+
+/** Checks the rights for the end of a suspension, during another action. */
+async function checkResume(run: ActionRun): Promise<ActionResult | undefined> {
+  async function mayReach(scopes: readonly StackScope[]): Promise<boolean> {
+    return run.mayReach(scopes, "resume");
+  }
+  if (!(await mayReach([]))) return { outcome: "denied", message: "" };
+  const request = { ...run.request, verb: "resume" } as const;
+  const stacks = await findActionStacks(run.replica, request, run);
+  const stack = stacks.open(request.stack);
+  try {
+    const rollback = parseRollback((await stack.state.read()).content.rollback);
+    return await checkReach({ ...run, stack, stacks, request, mayReach }, rollback?.to ?? "tip");
+  } finally {
+    await stack.close();
+  }
 }
 
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */

@@ -5,7 +5,6 @@ import {
   isTipReviewed,
   readChanges,
   requestSync,
-  suspendStack,
 } from "../../agent/operations/controls.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
@@ -13,7 +12,7 @@ import type { AgentConfig } from "../../core/config/agent-config.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
-import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
+import { activeSuspension, type Suspension } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
@@ -60,6 +59,10 @@ interface CommandAction {
   readonly context: CommandContext;
   /** Checks the user's right on the stacks of a commit. @returns `undefined` if the action may go on. */
   readonly checkReach: (target: string) => Promise<ActionResult | undefined>;
+  /** @returns `undefined` if the suspension is stored. */
+  readonly suspend: (
+    suspension: Pick<Suspension, "reason" | "until">,
+  ) => Promise<ActionResult | undefined>;
   /** Plans the newest commit, as the page does before an approval. */
   readonly readPlans: () => Promise<ActionResult | { readonly plans: readonly StackStatus[] }>;
 }
@@ -71,17 +74,15 @@ export async function actAsCommand(action: CommandAction): Promise<ActionResult 
 }
 
 const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<ActionResult>> = {
-  async suspend({ stack, request, options, context }) {
+  async suspend({ stack, request, options, context, suspend }) {
     const { until } = request;
     if (until !== undefined && !isEndTime(until)) return refuse("--until", "is invalid");
-    const command = { ...commandOf(request), name: "suspend", until } as const;
-    const suspension = suspensionOf(command, context.now());
+    const suspension = suspensionOf({ reason: describeActor(request), until }, context.now());
     if (options.isForAll === true) {
       const own = await suspendOrResumeOne(stack, suspension);
       return answer({ own, children: [] }, own.isChanged === true);
     }
-    await suspendStack(stack, suspension);
-    return answer({ stack: request.stack, suspension });
+    return (await suspend(suspension)) ?? answer({ stack: request.stack, suspension });
   },
 
   async resume(action) {

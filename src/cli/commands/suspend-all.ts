@@ -1,4 +1,4 @@
-import { suspendStack } from "../../agent/operations/controls.ts";
+import { extendSuspension, suspendStack } from "../../agent/operations/controls.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
@@ -6,6 +6,7 @@ import { timeText } from "../../core/model/base/time.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
+  endsBefore,
   readStoredState,
   type StoredState,
   type Suspension,
@@ -42,7 +43,7 @@ export async function suspendOrResumeAll(
 ): Promise<number> {
   const { command, context } = invocation;
   const nowMs = context.now();
-  const request = suspensionOf(command, nowMs);
+  const request = command.name === "resume" ? undefined : suspensionOf(command, nowMs);
   await invocation.printKubeContext();
   const outcomes = await invocation.topmost.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
@@ -93,15 +94,14 @@ export async function suspendOrResumeOne(
   await stack.state.read();
   const previousSuspension = stack.state.suspension;
   const state = stack.state.current?.content;
-  if (request && previousSuspension && endTimeMsOf(previousSuspension) >= endTimeMsOf(request)) {
-    const alreadyText = `already ${describeSuspension(previousSuspension)}`;
-    return resultOf(name, previousSuspension, state, alreadyText);
-  }
-  if (request !== undefined || previousSuspension !== undefined) await suspendStack(stack, request);
   if (request !== undefined) {
+    const isCovered = previousSuspension !== undefined && !endsBefore(previousSuspension, request);
+    const kept = isCovered ? previousSuspension : await extendSuspension(stack, request);
+    if (kept) return resultOf(name, kept, state, `already ${describeSuspension(kept)}`);
     const text = describeSuspension({ ...request, reason: "" });
     return { ...resultOf(name, request, state, text), isChanged: true };
   }
+  if (previousSuspension !== undefined) await suspendStack(stack, undefined);
   const inheritedSuspension = stack.state.suspension;
   if (inheritedSuspension) {
     const stillText = `still ${describeSuspension(inheritedSuspension)}`;
@@ -140,10 +140,6 @@ function resultOf(
   const named = recordedCommit(parseRollouts(state?.rollouts), rolledBackTo);
   const note = `stays rolled back to ${shortCommit(named)} (to end that: lockstep resume ${name})`;
   return { name, suspended, rolledBackTo, text: text === "" ? note : `${text}; ${note}` };
-}
-
-function endTimeMsOf({ until }: SuspensionRequest): number {
-  return Date.parse(until) || Number.POSITIVE_INFINITY;
 }
 
 function describeSuspension({ reason, until }: SuspensionRequest): string {

@@ -17,7 +17,6 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
-import type { CommandOf } from "../arguments/command.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -33,7 +32,7 @@ export async function suspendOrResumeStack(
   invocation: InvocationOf<"suspend" | "resume">,
 ): Promise<number> {
   const { command, context } = invocation;
-  const suspension = suspensionOf(command, context.now());
+  const suspension = command.name === "resume" ? undefined : suspensionOf(command, context.now());
   await invocation.printKubeContext();
   // The selection includes descendants, but they are not written to: they inherit the suspension,
   // and keep their own when the parent is resumed.
@@ -115,13 +114,11 @@ export async function resume(
   return { inherited, rollback: { to, from, toChange, fromChange, inheritedFrom, isEnded } };
 }
 
-/** The suspension that `suspend` asks for; `undefined` for `resume`. */
+/** The suspension that `suspend` asks for. */
 export function suspensionOf(
-  command: CommandOf<"suspend" | "resume">,
+  { reason, until }: { readonly reason: string; readonly until?: string | undefined },
   nowMs: number,
-): SuspensionResult["suspension"] {
-  if (command.name === "resume") return undefined;
-  const { reason, until } = command;
+): NonNullable<SuspensionResult["suspension"]> {
   if (until === undefined) return { reason, until: "" };
   const durationMs = parseDuration(until);
   const endMs = durationMs === undefined ? Date.parse(until) : nowMs + durationMs;

@@ -1,5 +1,6 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
+import { timeText } from "../../core/model/base/time.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { PlanBlock } from "../../core/report/diff/plan-blocks.ts";
 import { changeOf, nameRollout } from "../../core/report/documents/named-commit.ts";
@@ -129,12 +130,22 @@ function describeAction(
     };
   }
   const advice = verb === "rollback" && stack ? adviseAgainstRollback(stack.status) : undefined;
+  const warning = verb === "suspend" ? describeSuspensionInForce(stack) : advice;
   return {
     title: verb === "fetch" ? label : `${label} ${name}`,
     effect: EFFECTS[verb],
     isRisky: ["confirm", "resume", "retry"].includes(verb) || advice !== undefined,
-    warning: advice && html.p({ class: "request", "data-tone": "held" }, sentence(advice)),
+    warning: warning && html.p({ class: "request", "data-tone": "held" }, sentence(warning)),
   };
+}
+
+function describeSuspensionInForce(stack: PageStack | undefined): string | undefined {
+  const { suspended } = stack?.status ?? {};
+  // A `manual` suspension only means that the stack waits for an approval.
+  if (suspended === undefined || suspended.manual === true) return undefined;
+  const { reason, until } = suspended;
+  const end = until === "" ? "resumed" : timeText(until);
+  return `already suspended until ${end}${reason === "" ? "" : `: ${reason}`}. To shorten that, you need the verb resume`;
 }
 
 /** A message without a plan is drawn line by line, without the stack's name in front. */

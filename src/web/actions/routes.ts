@@ -146,11 +146,11 @@ async function perform(
     verb,
     user: visitor.user ?? "",
   };
-  const stackRight = { kind: "stack", verb, stack } as const;
   const { status, ...outcome } = await withStatusCode(
-    act(request, async (reach) => visitor.may({ ...stackRight, reach })),
+    act(request, async (reach, other) =>
+      visitor.may({ kind: "stack", verb: other ?? verb, stack, reach }),
+    ),
   );
-  if (outcome.outcome === "denied") return denyRight(visit, stackRight);
   return showResult(visit, request, concealResult(visit, outcome), status);
 }
 
@@ -190,6 +190,11 @@ function showResult(
   status: number,
 ): WebResponse {
   const { stack, verb } = request;
+  if (result.outcome === "denied") {
+    return result.message === ""
+      ? denyRight(visit, { kind: "stack", verb, stack })
+      : errorReply(visit, status, result.message);
+  }
   if (result.document !== undefined) {
     const document = visit.visitor.concealData({ protocol: COMMAND_PROTOCOL, ...result.document });
     return jsonResponse(status, { ...result, document });

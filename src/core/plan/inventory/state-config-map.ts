@@ -489,6 +489,15 @@ export interface Suspension {
   readonly since: string;
 }
 
+/** Whether the first suspension is over while the second still lasts. */
+export function endsBefore(
+  first: Pick<Suspension, "until">,
+  second: Pick<Suspension, "until">,
+): boolean {
+  const secondEndMs = Date.parse(second.until);
+  return Date.parse(first.until) < (Number.isNaN(secondEndMs) ? Infinity : secondEndMs);
+}
+
 /** The suspension unless it has expired. One without a valid end time does not expire. */
 export function activeSuspension(
   content: StoredState | undefined,

@@ -40,7 +40,14 @@ async function runPageOn(role: string, files: Parameters<typeof runParent>[0], s
   function stopGit(): void {
     agent.repository("prod").error = new SourceError("unreachable", "Git is down");
   }
-  return { ...agent, view: replica.manager.view, act, actOnlyWithPayroll, stopGit };
+  return {
+    ...agent,
+    replica: replica.manager,
+    view: replica.manager.view,
+    act,
+    actOnlyWithPayroll,
+    stopGit,
+  };
 }
 
 test("the confirmation of a reset needs the right on the older commit's children", async () => {
@@ -56,6 +63,24 @@ test("the confirmation of a reset needs the right on the older commit's children
 
 describe.each(["leader", "standby"])("on a %s", (role) => {
   const runPage = runPageOn.bind(undefined, role);
+
+  test("a suspension is shortened only with the right to resume the children that would come", async () => {
+    const page = await runPage({});
+    const actions = await openPageActions(page, page.replica);
+    async function suspend(until: string | undefined, namespaces: readonly string[]) {
+      const result = actions(
+        { stack: "prod", verb: "suspend", user: "alice", reason: "", isPreview: false, until },
+        async (stacks, verb) =>
+          verb !== "resume" || stacks.every(({ namespace }) => namespaces.includes(namespace)),
+      );
+      await page.clock.advance(1_000);
+      return (await result).outcome;
+    }
+    expect(await suspend(undefined, [])).toBe("done");
+    await page.push(child("db", PAYROLL));
+    expect(await suspend("5s", ["shop"])).toBe("denied");
+    expect(await suspend("5s", ["shop", "payroll"])).toBe("done");
+  });
 
   describe("a rollback", () => {
     test.each([
@@ -182,3 +207,19 @@ test("a standby plans the resume of a child", async () => {
   await agent.clock.advance(1_000);
   expect((await form).message).toContain("1. change ConfigMap/shop/web");
 });
+
+test.each([undefined, { isForAll: true }])(
+  "of two suspensions at the same moment, the longer stays: %j",
+  async (command) => {
+    const agent = await runParent(child("web"), {});
+    const act = await openPageActions(agent);
+    const request = { stack: "web", verb: "suspend", user: "alice", reason: "", command } as const;
+    const results = [undefined, "1h"].map(async (until) =>
+      act({ ...request, isPreview: false, until }, async (_, verb) => verb !== "resume"),
+    );
+    await agent.clock.advance(1_000);
+    await Promise.all(results);
+    expect(stateText(agent.cluster, "web", "suspendedSince")).not.toBe("");
+    expect(stateText(agent.cluster, "web", "suspendedUntil")).toBe("");
+  },
+);

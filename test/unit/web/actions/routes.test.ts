@@ -3,7 +3,7 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { requestRollback } from "../../../support/agent/pins.ts";
+import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { openPageRoutes } from "../../../support/web/page-routes.ts";
 import { pageLines, renderPage } from "../../../support/web/page-text.ts";
@@ -205,6 +205,56 @@ test("a user who may resume a stack, but not get it, sees no steps", async () =>
   const { body } = await send("POST /api/stacks/web/resume", "plan=old");
   expect(body).toContain("the plan has changed");
   expect(body).not.toMatch(/plan-steps|1\.1\.0/);
+});
+
+/** The bodies that ask for a suspension with this end: of the form, the API and the command. */
+function suspensionsUntil(until: string): readonly string[] {
+  const commands = [{}, { command: {} }].map((each) => JSON.stringify({ until, ...each }));
+  return [`until=${until}`, ...commands];
+}
+
+test.each(["", "2h"])(
+  "a user who may not resume cannot shorten or end a suspension until [%s]",
+  async (until) => {
+    const { agent, send: sendAsAdmin } = await openPage();
+    const send = await openPageRoutes(agent, ["web"], undefined, "resume");
+    const path = "POST /api/stacks/web/suspend";
+    await sendAsAdmin(path, `reason=audit&until=${until}`);
+    const end = stateText(agent.cluster, "web", "suspendedUntil");
+    const past = JSON.stringify({ until: "1970-01-01T00:00:00Z", command: {} });
+    for (const body of [...suspensionsUntil("5s"), past]) {
+      expect(await send(path, body)).toMatchObject({
+        status: 403,
+        body: expect.stringContaining("needs the verb resume"),
+      });
+    }
+    await send(path, JSON.stringify({ until: "5s", command: { isForAll: true } }));
+    expect(stateText(agent.cluster, "web", "suspendedUntil")).toBe(end);
+    expect(stateText(agent.cluster, "web", "suspendedReason")).toContain("audit");
+  },
+);
+
+test.each([
+  ["extends one without the verb resume", "resume", "3h"],
+  ["shortens one with the verb resume", "", "1h"],
+])("a suspension %s", async (_, deniedVerb, until) => {
+  const { agent, send: sendAsAdmin } = await openPage();
+  const send = await openPageRoutes(agent, ["web"], undefined, deniedVerb);
+  for (const body of suspensionsUntil(until)) {
+    await sendAsAdmin("POST /api/stacks/web/suspend", "until=2h");
+    const endMs = agent.clock.now() + Number.parseInt(until, 10) * 3_600_000;
+    await send("POST /api/stacks/web/suspend", body);
+    expect(Date.parse(stateText(agent.cluster, "web", "suspendedUntil"))).toBe(endMs);
+  }
+});
+
+test("the form of Suspend shows the suspension in force, also a parent's", async () => {
+  const { read, send } = await openPage(FAMILY);
+  expect(await read("GET /stacks/web/suspend")).not.toContain("Already");
+  await send("POST /api/stacks/prod/suspend", "reason=audit");
+  for (const name of ["prod", "web"]) {
+    expect(await read(`GET /stacks/${name}/suspend`)).toMatch(/Already .*until resumed.*audit/s);
+  }
 });
 
 test("a parent offers Approve only until its children's commit is approved", async () => {
