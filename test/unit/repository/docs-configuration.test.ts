@@ -70,13 +70,13 @@ test.each([["agent.config.yaml", read("agent.config.yaml")] as const, ...EXAMPLE
   },
 );
 
-test("the production configuration is whole, fits a pod, and leaves open only what pull requests need", () => {
+test("the production configuration is whole, fits a pod, and opens nothing", () => {
   const code = codeBlocks("docs/install.md", "yaml").find((each) => each.includes("onFailure"));
   const parsed = parseConfig(code ?? "", "agent.config.yaml");
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   const { config } = parsed.value;
   expect(findPodProblems(config)).toEqual([]);
-  expect(findOpenDefaults(config, config.stacks).map(({ key }) => key)).toEqual(["reports.values"]);
+  expect(findOpenDefaults(config, config.stacks)).toEqual([]);
 });
 
 test.each([

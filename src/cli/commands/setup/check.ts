@@ -424,7 +424,7 @@ function linesOf({ check, stack, result, message, missing = [] }: Finding): read
 
 function linesOfDefault({ stack, message, advice }: OpenDefault): readonly Line[] {
   return [
-    [`open    default${stack === undefined ? "" : ` (${stack})`}: ${message}`],
+    [`open    setting${stack === undefined ? "" : ` (${stack})`}: ${message}`],
     [`        to close it, ${advice}`],
   ];
 }

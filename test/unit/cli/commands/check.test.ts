@@ -4,70 +4,36 @@ import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 
 const URL = "https://git.example/team/stack";
-const CLOSED = { serviceAccount: "deployer", reports: { values: false } };
-const CHILDREN = { children: { folders: ["/web"] } };
-const ARGO = { children: { from: ["argocd"] }, reports: CLOSED.reports };
-const FORGE = { reports: { ...CLOSED.reports, pullRequest: { forge: "gitea", tokenEnv: "T" } } };
-const PROMOTE = { branch: "production", pullRequest: true };
-const APPLICATION = JSON.stringify({
-  apiVersion: "argoproj.io/v1alpha1",
-  kind: "Application",
-  metadata: { name: "web", namespace: "argocd" },
-  spec: {
-    project: "default",
-    source: { repoURL: URL, path: "web" },
-    destination: { name: "in-cluster", namespace: "web" },
-  },
-});
-const LIMITED_PROJECT = { sourceRepos: ["*"], destinations: [{ server: "*", namespace: "web" }] };
+const WITH_VALUES = { reports: { values: true } };
+const CLOSED = { reports: { values: false } };
 
-async function check(stack: object, { agent = {}, cluster = {} } = {}, flags = " -o json") {
+async function check(stack: object, agent = {}, flags = " -o json") {
   const fake = openFakeStack();
-  const root = stack === ARGO && { "web.yaml": APPLICATION, ".lockstepignore": "/web/\n" };
-  fake.source.commit({ "web/a.yaml": configMapText("a", "1"), ...root });
+  fake.source.commit({ "web/a.yaml": configMapText("a", "1") });
   const config = JSON.stringify({
-    cluster: { name: "demo", connect: "kubeconfig", ...cluster },
+    cluster: { name: "demo", connect: "kubeconfig" },
     agent: { namespace: "agents", ...agent },
     stacks: [{ name: "shop", namespace: "shop", source: { url: URL }, ...stack }],
   });
   return runFakeCommand(fake, `check${flags}`, {
     files: { "agent.config.yaml": config },
-    overrides: { checkPush: async () => undefined, openForge: () => fake.forge },
+    overrides: { checkPush: async () => undefined },
   });
 }
 
 test.each<[string, object, readonly string[], object?]>([
-  ["a plain stack", {}, ["serviceAccount", "reports.values"]],
-  ["a stack that has closed both", CLOSED, []],
-  ["a key without children", { ...CLOSED, decryption: {} }, []],
-  ["children without a key", { ...CLOSED, ...CHILDREN }, []],
-  ["children with a key", { ...CLOSED, ...CHILDREN, decryption: {} }, ["decryption.secretRef"]],
-  ["a push", { ...CLOSED, promote: { branch: "production" } }, ["promote.pullRequest"]],
-  [
-    "an unsigned wave",
-    { ...CLOSED, ...FORGE, promote: { ...PROMOTE, clusters: ["north"] } },
-    ["promote.clusters[].keysFile"],
-  ],
-  [
-    "a signed wave",
-    { ...CLOSED, ...FORGE, promote: { ...PROMOTE, clusters: [{ name: "north", keysFile: "k" }] } },
-    [],
-  ],
-  ["the project default", ARGO, ["serviceAccount", "cluster.argocd.projects"]],
-  [
-    "a limited project",
-    ARGO,
-    ["serviceAccount"],
-    { cluster: { argocd: { projects: { default: LIMITED_PROJECT } } } },
-  ],
-  ["a page beyond loopback", CLOSED, ["agent.auth"], { agent: { page: "0.0.0.0:8080" } }],
-])("check lists the open defaults of %s", async (_, stack, keys, rest) => {
-  const { openDefaults } = JSON.parse((await check(stack, rest)).stdout);
+  ["a plain stack", {}, []],
+  ["reports with all values", WITH_VALUES, ["reports.values"]],
+  ["reports without values", CLOSED, []],
+  ["a public page", CLOSED, ["agent.auth"], { page: "0.0.0.0:8080", publicPage: true }],
+  ["a public page on loopback", CLOSED, [], { publicPage: true }],
+])("check lists what was opened on purpose for %s", async (_, stack, keys, agent) => {
+  const { openDefaults } = JSON.parse((await check(stack, agent)).stdout);
   expect(openDefaults.map(({ key }: OpenDefault) => key)).toEqual(keys);
 });
 
-test("an open default says how to close it, and does not change the exit code", async () => {
-  const { code, stdout } = await check({}, {}, "");
-  expect(stdout).toContain("into Git\n        to close it, set reports.values: false\n");
+test("an open setting says how to close it, and does not change the exit code", async () => {
+  const { code, stdout } = await check(WITH_VALUES, {}, "");
+  expect(stdout).toMatch(/^open {4}setting \(shop\): .*\n +to close it, remove reports\.values$/m);
   expect(code).toBe(0);
 });
