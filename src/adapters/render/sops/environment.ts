@@ -46,9 +46,10 @@ export function keyringEnv(folder: string): EnvironmentVariables {
 
 /**
  * A file names its Vault, and sops would send the token there. sops 3.13 skips an address that is not in the
- * allowlist. In earlier versions, `VAULT_AGENT_ADDR` overrides the file's address.
+ * allowlist. Earlier versions have no allowlist, but Vault's client prefers `VAULT_AGENT_ADDR` to the file's address.
  *
- * Source: hcvault/keysource.go in github.com/getsops/sops.
+ * Source: `vaultClient` in hcvault/keysource.go of github.com/getsops/sops, and `NewClient` in api/client.go of
+ * github.com/hashicorp/vault.
  */
 function vaultEnv({ VAULT_ADDR, VAULT_AGENT_ADDR }: EnvironmentVariables): EnvironmentVariables {
   return {

@@ -284,7 +284,8 @@ test.each(["ageKeyFile", "secretRef"])(
   },
 );
 
-test("Vault is asked only at VAULT_ADDR, and only for a stack with the agent's keys", async () => {
+/** Starts a Vault that refuses each token, and returns a file that names it. */
+async function startVault() {
   const tokens: unknown[] = [];
   const vault = await serve((request, response) => {
     tokens.push(request.headers["x-vault-token"]);
@@ -300,7 +301,21 @@ test("Vault is asked only at VAULT_ADDR, and only for a stack with the agent's k
     mac: value,
     version: "3.13.1",
   };
-  const files = { "app/a.json": JSON.stringify({ kind: value, sops }) };
+  return { address, tokens, files: { "app/a.json": JSON.stringify({ kind: value, sops }) } };
+}
+
+test("a sops without an allowlist sends the token to VAULT_ADDR, not to the file's Vault", async () => {
+  const [own, named] = [await startVault(), await startVault()];
+  const sops = `#!/bin/sh\nunset SOPS_HC_VAULT_ALLOWLIST\nexec ${programPath("sops")} "$@"`;
+  const PATH = await folderWith({ sops });
+  const variables = { PATH, VAULT_ADDR: own.address, VAULT_TOKEN: "token" };
+  await renderOnce(named.files, { config: { decryption: {} }, variables });
+  expect(named.tokens).toEqual([]);
+  expect(own.tokens).toEqual(["token"]);
+});
+
+test("Vault is asked only at VAULT_ADDR, and only for a stack with the agent's keys", async () => {
+  const { address, tokens, files } = await startVault();
   async function errorWith(decryption: object, VAULT_ADDR: string): Promise<string> {
     const variables = { VAULT_ADDR, VAULT_TOKEN: "token" };
     return (await renderOnce(files, { config: { decryption }, variables })).errors.join();
