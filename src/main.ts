@@ -395,8 +395,10 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     credentials,
     clusterAs,
     // An idle child opens its renderers again, and must not register its credentials each time.
-    openRenderers: (each) =>
-      openRenderers(each, each === stack ? options : sourceOptionsOf(config, each), process.env),
+    openRenderers(each, retained) {
+      const own = each === stack ? options : sourceOptionsOf(config, each);
+      return openRenderers(each, { ...own, retained }, process.env);
+    },
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });

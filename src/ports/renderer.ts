@@ -54,6 +54,14 @@ export interface Renderer {
   ) => Promise<RenderedFile>;
 }
 
+/** The unlisted repositories that a tenant may read with the agent's credentials, as its running revision does. */
+export interface RetainedLogins {
+  /** `all` is only for a revision that has already run without a limit. */
+  readonly repositories: readonly string[] | "all";
+  /** Receives those that a render uses. */
+  readonly used?: Set<string>;
+}
+
 /** An entry of a commit, or of one of its submodules. */
 export interface RenderEntry extends TreeEntry {
   /** Set inside a submodule, whose blobs the stack's source does not have. */

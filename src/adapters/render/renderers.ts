@@ -11,7 +11,7 @@ import type {
   RemoteSettings,
   SecretRefs,
 } from "../../core/manifests/render/settings.ts";
-import type { Renderer } from "../../ports/renderer.ts";
+import type { Renderer, RetainedLogins } from "../../ports/renderer.ts";
 import { sha256Hex } from "../digest/digests.ts";
 import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
@@ -50,6 +50,7 @@ const COMMAND_INDEXES = new IndexCache();
 interface RendererOptions extends SourceOptions {
   /** Set for the previews of pull requests. */
   readonly previews?: PreviewedRepositories;
+  readonly retained?: RetainedLogins | undefined;
   readonly isOffline?: boolean | undefined;
   readonly resolveHost?: HostResolver;
   readonly indexCache?: IndexCache;
@@ -71,7 +72,7 @@ export function openRenderers(
   const { recordCredentials, credentialHelpers } = options;
   const host = hostOf(workDir, variables, timeoutMs);
   const sops = openSops(stack, host, options);
-  const loginLimit = new LoginLimit(stack, options.previews);
+  const loginLimit = new LoginLimit(stack, options.previews, options.retained);
   function openRemotes(
     remotes: RemoteSettings,
     chart?: SecretRefs & Pick<PublishedChart, "repository" | "insecure">,

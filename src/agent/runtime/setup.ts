@@ -37,7 +37,7 @@ import type { NotificationPort } from "../../ports/notification-port.ts";
 import type { PromotionPort } from "../../ports/promotion-port.ts";
 import type { ProposalPorts } from "../../ports/proposal-ports.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
-import type { Renderer } from "../../ports/renderer.ts";
+import type { Renderer, RetainedLogins } from "../../ports/renderer.ts";
 import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -146,6 +146,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   /** The same for the next render: the renderers, and the files that they have parsed. */
   readonly renderSet: Memos;
   readonly renderers: readonly Renderer[];
+  /** Only `LoginRetention` sets it. `renderers` ignore it, so download with those of `renderersOf`. */
+  readonly logins: { retained?: RetainedLogins | undefined };
   /**
    * Whether this setup previews an unmerged pull request. If so, placeholders replace all secret
    * values.
@@ -185,7 +187,7 @@ interface SetupOptions {
   readonly memos: Memos;
   /** Opens the repository of another stack of the configuration. @throws {SourceError} */
   readonly openOtherSource: (otherStack: StackConfig) => SourcePort;
-  readonly openRenderers: (stack: StackConfig) => readonly Renderer[];
+  readonly openRenderers: (stack: StackConfig, retained?: RetainedLogins) => readonly Renderer[];
 }
 
 function compileIgnoreRule({
@@ -286,6 +288,7 @@ export function createSetup(
     },
     workingSet: new Memos(),
     renderSet,
+    logins: {},
     get renderers() {
       return renderSet.call(options.openRenderers, stack);
     },

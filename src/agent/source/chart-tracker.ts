@@ -19,6 +19,7 @@ import type { ChartStatus, StackStatus } from "../../core/report/documents/statu
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { renderersOf } from "./stack-renderer.ts";
 import { type CheckDeps, VersionCheck } from "./version-check.ts";
 
 interface Deps extends CheckDeps {
@@ -30,7 +31,7 @@ interface Deps extends CheckDeps {
  * unpinned inputs.
  */
 export class ChartTracker {
-  readonly #setup: Pick<StackSetup, "background" | "config" | "ports" | "renderers">;
+  readonly #setup: StackSetup;
   readonly #deps: Deps;
   /** The configured chart, if its version is a range, or a tag or branch that may move. */
   readonly #floating: { readonly chart: PublishedChart; readonly check: VersionCheck } | undefined;
@@ -41,10 +42,7 @@ export class ChartTracker {
   #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
-  constructor(
-    setup: Pick<StackSetup, "background" | "config" | "ports" | "renderers">,
-    deps: Deps,
-  ) {
+  constructor(setup: StackSetup, deps: Deps) {
     const { helm } = setup.config;
     this.#setup = setup;
     this.#deps = deps;
@@ -176,7 +174,7 @@ export class ChartTracker {
     return new VersionCheck(this.#setup, this.#deps, {
       label: `${chart.name} ${chart.version}`,
       resolve: async () => {
-        const renderer = this.#setup.renderers.find((each) => each.resolveVersion !== undefined);
+        const renderer = renderersOf(this.#setup).find((each) => each.resolveVersion !== undefined);
         invariant(renderer?.resolveVersion !== undefined, "a renderer resolves chart versions");
         return renderer.resolveVersion(chart);
       },
@@ -190,7 +188,9 @@ export class ChartTracker {
       new VersionCheck(this.#setup, this.#deps, {
         label: `${input.name} ${input.range || shownUrlOf(input)}`,
         resolve: async () => {
-          const renderer = this.#setup.renderers.find((each) => each.resolveUnpinned !== undefined);
+          const renderer = renderersOf(this.#setup).find(
+            (each) => each.resolveUnpinned !== undefined,
+          );
           invariant(renderer?.resolveUnpinned !== undefined, "a renderer resolves unpinned inputs");
           return renderer.resolveUnpinned(input);
         },

@@ -76,17 +76,21 @@ export type RenderPurpose =
   /** A first install in which `lookup` finds nothing, without the cluster's variables and values. */
   | { readonly kind: "offline"; readonly apiVersions: readonly string[] | undefined };
 
+/** The stack's renderers, with the logins that it retains. */
+export function renderersOf(setup: StackSetup): readonly Renderer[] {
+  const { config, logins, openRenderers, renderSet } = setup;
+  return logins.retained ? renderSet.call(openRenderers, config, logins.retained) : setup.renderers;
+}
+
 /** Each result has its own cache, so that one purpose does not evict the renders of another. */
-export function toRenderable(
-  { config, renderers, policy, stateId, ports }: StackSetup,
-  source = ports.source,
-): RenderableStack {
+export function toRenderable(setup: StackSetup, source = setup.ports.source): RenderableStack {
+  const { config, policy, stateId, ports } = setup;
   const { cluster, clock, scripts } = ports;
   const cache = openSourceCache();
   return {
     config,
     source,
-    renderers,
+    renderers: renderersOf(setup),
     scripts,
     cache,
     now: () => clock.now(),

@@ -26,6 +26,7 @@ import { EarlierManifests } from "./earlier-manifests.ts";
 import { HeldDeclarations } from "./held-declarations.ts";
 import type { Inputs } from "./input-history.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
+import { LoginRetention } from "./login-retention.ts";
 import { type PinDeps, Pins } from "./pins.ts";
 import { ReleaseRenderer } from "./release-renderer.ts";
 import type { LoadedRevision } from "./revision.ts";
@@ -88,6 +89,7 @@ export class SourceTracker {
   readonly #tip: TipTracker;
   readonly #renderer: ReleaseRenderer;
   readonly #keeper: RevisionKeeper;
+  readonly #logins: LoginRetention;
   readonly #earlierDigests: EarlierDigests;
   readonly #collectPrivateValues = memoize(
     (manifests: DesiredState["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
@@ -141,6 +143,7 @@ export class SourceTracker {
       ...base,
       earlierDigests,
     });
+    this.#logins = new LoginRetention(setup, { ...deps, inputs });
     this.chart = new ChartTracker(setup, deps);
     this.pins = new Pins(setup, deps, { inputs, renderer, loader });
     this.held = new HeldDeclarations(setup, { state, loader });
@@ -272,7 +275,7 @@ export class SourceTracker {
   }
 
   get renderOptions(): CheckOutOptions {
-    return this.#setup.renderSet.call(openRenderOptions, this.#setup);
+    return this.#setup.renderSet.call(openRenderOptions, this.#setup, this.#setup.logins.retained);
   }
 
   /** Whether this commit is the target's, and may still be rolled out. */
@@ -406,6 +409,7 @@ export class SourceTracker {
   async #activate(): Promise<void> {
     const { inputs, loader } = this;
     const tip = this.#tip;
+    await this.#logins.review();
     await this.#refreshInputs();
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
@@ -523,6 +527,7 @@ export class SourceTracker {
   }
 }
 
-function openRenderOptions(setup: StackSetup): CheckOutOptions {
+/** @param _retained When it changes, the renderers do, and what they have cached is dropped. */
+function openRenderOptions(setup: StackSetup, _retained: unknown): CheckOutOptions {
   return new StackRenderer(toRenderable(setup), { kind: "live" }).options;
 }

@@ -7,7 +7,12 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
-import { EMPTY_STORED_STATE, readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import {
+  EMPTY_STORED_STATE,
+  readStoredState,
+  type StoredState,
+} from "../../core/plan/inventory/state-config-map.ts";
+import { parseUpgrade } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -127,9 +132,18 @@ export class StackCheckout {
       },
     };
     const isUnmerged = this.#setup.isUnmerged === true;
+    async function readState(): Promise<StoredState> {
+      const live = await readStateObject(ports.agentCluster, stateId);
+      return live === undefined ? EMPTY_STORED_STATE : readStoredState(live);
+    }
+    const logins = config.tenant && parseUpgrade((await readState()).upgrade)?.logins;
+    const { repositories = [] } = logins ?? {};
     const renderer = new StackRenderer(
       {
         ...this.#tools,
+        ...(repositories.length > 0 && {
+          renderers: this.#setup.openRenderers(config, { repositories }),
+        }),
         config,
         source,
         cluster,
@@ -142,10 +156,7 @@ export class StackCheckout {
     if (isUnmerged) return renderer.render(tip);
     const releaseRenderer = new ReleaseRenderer(setup, {
       inputs: this.#inputs,
-      async readState() {
-        const live = await readStateObject(ports.agentCluster, stateId);
-        return live === undefined ? EMPTY_STORED_STATE : readStoredState(live);
-      },
+      readState,
       checkOut: async (...request) => renderer.render(...request),
       readManifests: async (...request) => renderer.readManifests(...request),
     });

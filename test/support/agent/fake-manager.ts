@@ -1,7 +1,7 @@
 import { onTestFinished } from "vitest";
 import { Replica } from "../../../src/agent/manager/replica.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
-import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
+import type { StackPorts, StackSetup } from "../../../src/agent/runtime/setup.ts";
 import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
@@ -70,6 +70,7 @@ export function runFakeManager(
     expectsInternalErrors?: boolean;
     promotion?: PromotionPort;
     renderers?: readonly Renderer[];
+    openRenderers?: StackSetup["openRenderers"];
     pageUrl?: string;
     portsOf?: (config: StackConfig) => Partial<StackPorts>;
   } = {};
@@ -105,6 +106,7 @@ export function runFakeManager(
         term,
         ...(hooks.promotion && { promotion: hooks.promotion }),
         ...(hooks.renderers && { renderers: hooks.renderers }),
+        openRenderers: hooks.openRenderers,
         pageUrl: hooks.pageUrl,
         ports: hooks.portsOf?.(config) ?? {},
         managed: {

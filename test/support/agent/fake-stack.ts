@@ -3,7 +3,7 @@ import { createCryptography } from "../../../src/adapters/cryptography/cryptogra
 import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { ConfiguredStacks } from "../../../src/agent/runtime/configured-stacks.ts";
-import { createSetup, type StackPorts } from "../../../src/agent/runtime/setup.ts";
+import { createSetup, type StackPorts, type StackSetup } from "../../../src/agent/runtime/setup.ts";
 import type { Term } from "../../../src/agent/runtime/term.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
@@ -54,6 +54,7 @@ export function openFakeStack(
     readonly ports?: Partial<Pick<StackPorts, "reportBranch" | "proposals" | "receivers">>;
     readonly credentials?: CredentialsPort;
     readonly renderers?: readonly Renderer[];
+    readonly openRenderers?: StackSetup["openRenderers"] | undefined;
     readonly pageUrl?: string | undefined;
     /** A second stack in the configuration, with its repository. */
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
@@ -108,7 +109,7 @@ export function openFakeStack(
     credentials: options.credentials,
     sha256: (text) => createHash("sha256").update(text).digest("base64url"),
     clusterAs: () => cluster,
-    openRenderers: () => options.renderers ?? PLAIN_RENDERERS,
+    openRenderers: options.openRenderers ?? (() => options.renderers ?? PLAIN_RENDERERS),
     openOtherSource: (other) => managed?.sourceOf(other) ?? options.sibling?.source ?? source,
   });
   const reconciler = new Reconciler(setup, options.registry ?? new StackRegistry());

@@ -60,7 +60,7 @@ export function withApiHost(url: URL): URL {
 
 interface AccessSettings extends RemoteSettings, RecordingOptions {
   readonly server?: Server | undefined;
-  readonly loginLimit?: Pick<LoginLimit, "allowsDownload">;
+  readonly loginLimit?: Pick<LoginLimit, "allowsDownload" | "recordDownload">;
   readonly credentialHelpers?: CredentialHelperPort | undefined;
 }
 
@@ -146,6 +146,11 @@ export class RemoteAccess {
   /** Whether the URL may be a file of a repository for which the stack gets no login. */
   withholdsLogin(url: URL): boolean {
     return this.#settings.loginLimit?.allowsDownload(url) === false;
+  }
+
+  /** Call it for each file or chart that a build reads, even if it is cached. */
+  recordDownload(url: URL): void {
+    this.#settings.loginLimit?.recordDownload(url);
   }
 
   credentialsFor(url: URL): HostCredentials | undefined {

@@ -109,6 +109,7 @@ export class Downloads {
       throw new UnpinnedError(where, `${path} is not pinned`, pin);
     }
     this.#access.check(url, where);
+    this.#access.recordDownload(url);
     const file = this.#cachedFile(fileIdOf(url, digest), async () => {
       const body = await this.#http.read({ url, where });
       if (digest === undefined || digest === `sha256:${sha256Hex(body)}`) return body;
@@ -156,6 +157,7 @@ export class Downloads {
   #allowedUrl(address: string, where: string): URL {
     const url = parseUrl(address, where);
     this.#access.check(url, where);
+    this.#access.recordDownload(url);
     return url;
   }
 

@@ -16,7 +16,7 @@ import { explainMergeInRollback } from "../../../core/report/messages/awaited-fi
 import { PullRequestComparison } from "../../../core/report/previews/comparison.ts";
 import { reviewPullRequest } from "../../../core/report/previews/disclosure.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import type { Renderer } from "../../../ports/renderer.ts";
+import type { Renderer, RetainedLogins } from "../../../ports/renderer.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import type { PassOutcome } from "../../reconcile/pass.ts";
 import { addDiffs } from "../../reconcile/planning/diffs.ts";
@@ -50,7 +50,11 @@ export interface PreviewPorts {
    * Opens renderers that decrypt nothing.
    * @param isMerged Set if they get nothing from a pull request. The others may log in where these have.
    */
-  readonly openRenderers: (stack: StackConfig, isMerged?: boolean) => readonly Renderer[];
+  readonly openRenderers: (
+    stack: StackConfig,
+    retained?: RetainedLogins,
+    isMerged?: boolean,
+  ) => readonly Renderer[];
 }
 
 /**
@@ -170,6 +174,7 @@ export class PreviewPlanner {
     isMerged: boolean,
   ): StackRenderer {
     const { digest } = this.#stack.setup.ports;
+    const { retained } = (this.#stack.baseline?.stack ?? this.#stack).setup.logins;
     const inputs = {
       ...(variables && { variables }),
       ...(capabilities && { capabilities }),
@@ -181,7 +186,7 @@ export class PreviewPlanner {
       digests: async () => ({ plain: digest, keyed: digest }),
     };
     return new StackRenderer(
-      { ...stack, renderers: this.#ports.openRenderers(stack.config, isMerged) },
+      { ...stack, renderers: this.#ports.openRenderers(stack.config, retained, isMerged) },
       { kind: "unmerged", inputs, digest, release: this.#release.next },
     );
   }

@@ -49,11 +49,22 @@ const holdSchema = z.object({
 /** What keeps a stack as the previous version of the agent left it. */
 export type StoredHold = ReadonlyOutput<typeof holdSchema>;
 
+const loginsSchema = z.object({
+  /** The revision that was examined. At first, it is only the commit at the upgrade. */
+  at: z.string(),
+  /** Absent until that revision has been rendered. */
+  repositories: z.array(z.string()).exactOptional(),
+});
+
+/** The unlisted repositories for which a tenant keeps the credentials that it had before edition 6. */
+export type StoredLogins = ReadonlyOutput<typeof loginsSchema>;
+
 const upgradeSchema = z.object({
   edition: z.int(),
   /** The stack's commit when the agent was upgraded. */
   from: z.string().exactOptional(),
   hold: holdSchema.exactOptional(),
+  logins: loginsSchema.exactOptional(),
   /**
    * Set for a child whose changes a setting of Flux or Argo CD held, perhaps an ancestor's. It waits for a sync
    * or a change. `commit` is empty if it is not known yet, and `settings` is as in the hold.

@@ -33,7 +33,16 @@ export function migrateUpgrade(state: EarlierState): string {
   const from = state.revision || hold?.commit;
   const waiting = findWait(state);
   const paused = waiting && hold && { waitedFor: "resume", ...hold };
-  return JSON.stringify({ edition: EDITION, from, hold: paused ?? hold, waiting });
+  const logins = findLogins(state, earlier);
+  return JSON.stringify({ edition: EDITION, from, hold: paused ?? hold, logins, waiting });
+}
+
+/** Before edition 6, a child could read any repository with its parent's credentials. */
+function findLogins(
+  { childSettings, revision }: EarlierState,
+  { edition, logins }: StoredUpgrade,
+): StoredUpgrade["logins"] {
+  return edition < 6 && childSettings !== "" && revision !== "" ? { at: revision } : logins;
 }
 
 /** Earlier rules passed a manual sync, a suspension or a sync window of Flux or Argo CD on to all descendants. */

@@ -86,17 +86,43 @@ function gitChart(): JsonObject {
   return { helm: { chart: { repository, name: "db", version: commit } } };
 }
 
-test.each<[string, () => Files, (() => JsonObject)?]>([
+const USES: [string, () => Files, (() => JsonObject)?][] = [
   ["base", base],
   ["submodule", submodule],
   ["file", rawFile],
   ["chart", () => ({ "app/notes.txt": "" }), gitChart],
-])("a tenant gets its parent's token for a %s only if it is listed", async (_, files, spec) => {
-  const tenant = { ...spec?.(), ...TENANT };
-  expect(await read(child({ ...spec?.() }), files())).toBe("read");
-  expect(await read(child(tenant), files())).toContain(REFUSED);
-  expect(await read(child(tenant, [`${server.url}/payroll`]), files())).toBe("read");
-});
+];
+
+test.each(USES)(
+  "a tenant gets its parent's token for a %s only if it is listed",
+  async (_, files, spec) => {
+    const tenant = { ...spec?.(), ...TENANT };
+    expect(await read(child({ ...spec?.() }), files())).toBe("read");
+    expect(await read(child(tenant), files())).toContain(REFUSED);
+    expect(await read(child(tenant, [`${server.url}/payroll`]), files())).toBe("read");
+  },
+);
+
+test.each(USES)(
+  "only the tenant that retains a repository reads its %s",
+  async (_, files, spec) => {
+    const tenant = child({ ...spec?.(), ...TENANT });
+    const [used, usedAgain] = [new Set<string>(), new Set<string>()];
+    expect(await read(tenant, files(), { retained: { repositories: "all", used } })).toBe("read");
+    const repositories = [...used];
+    expect(repositories.map((each) => each.replace(/\.git$/, ""))).toEqual([
+      `${server.url}/payroll`,
+    ]);
+    expect(await read(tenant, files(), { retained: { repositories, used: usedAgain } })).toBe(
+      "read",
+    );
+    expect(usedAgain, "a cached download counts too").toEqual(used);
+    const sibling = { ...tenant, name: "cart" };
+    const retained = { repositories: [`${server.url}/other`] };
+    expect(await read(sibling, files())).toContain(REFUSED);
+    expect(await read(sibling, files(), { retained })).toContain(REFUSED);
+  },
+);
 
 test("a tenant reads a public repository that is not listed", async () => {
   await server.close();
