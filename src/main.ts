@@ -112,9 +112,6 @@ const foundStacks = new Set<string>();
 /** Commands that do not connect to the cluster to read the stacks' Secrets. */
 const OFFLINE_COMMANDS: ReadonlySet<string> = new Set(["fleet", "graph", "init", "validate"]);
 
-/** Commands that store and publish nothing, and so may show every value that their user may read. */
-const READING_COMMANDS: ReadonlySet<string> = new Set(["adopt", "drift"]);
-
 /** The stacks of a command. An agent has a registry for each term. */
 const registry = new StackRegistry();
 /** Weak, because nothing here may keep the stacks of a term that has ended. */
@@ -134,7 +131,7 @@ const previewRepositories = new PreviewRepositories();
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
 
 /** The command that this process runs. `configFolder` is the folder of its configuration file. */
-let invocation = { name: "", configFolder: "", version: "", hasUsersRights: false };
+let invocation = { name: "", configFolder: "", version: "" };
 
 function openSourcePool(): SourcePool {
   return new SourcePool((config, options) =>
@@ -154,14 +151,7 @@ export async function main(
 ): Promise<number> {
   tuneV8(process.versions.node);
   startOutput(command);
-  invocation = {
-    name: command.name,
-    configFolder: dirname(resolve(command.config)),
-    version,
-    // Markdown is meant for a pull request.
-    hasUsersRights:
-      command.name === "plan" ? !command.isMarkdown : READING_COMMANDS.has(command.name),
-  };
+  invocation = { name: command.name, configFolder: dirname(resolve(command.config)), version };
   // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(handleError(error, { output: "text" })));
   process.once("exit", abortRenders);
@@ -400,9 +390,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
-  const { hasUsersRights } = invocation;
-  const { isDeclaredAlike } = preview;
-  const reconciler = new Reconciler({ ...setup, hasUsersRights, isDeclaredAlike }, others);
+  const reconciler = new Reconciler({ ...setup, isDeclaredAlike: preview.isDeclaredAlike }, others);
   const { previews } = stack;
   return {
     stack: reconciler,

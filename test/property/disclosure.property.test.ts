@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { ObjectInspector } from "../../src/agent/manager/inspection.ts";
 import { previewStack } from "../../src/agent/operations/preview.ts";
@@ -89,8 +89,8 @@ async function readOutputs(fake: FakeStack, others: object): Promise<string> {
     hasDiffs: true,
   });
   const outputs = [
-    ...[others, preview, reconciler.status, cluster.events, infos, warnings],
-    ...[reportBranch.commits, reportBranch.files, forge.pulls, forge.statuses, forge.branchTip],
+    [others, preview, reconciler.status, cluster.events, infos, warnings],
+    [reportBranch.commits, reportBranch.files, forge.pulls, forge.statuses, forge.branchTip],
     cluster.objects.get("ConfigMap/agents/lockstep-shop"),
     [WEB, MAP, INGRESS, DATABASE].map((id) => inspector.inspect(reconciler, id)?.readManifests()),
   ];

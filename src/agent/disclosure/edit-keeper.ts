@@ -61,7 +61,8 @@ export class EditKeeper {
   }
 
   get requeueAtMs(): number | undefined {
-    return this.#failure?.retryAtMs ?? earliest(this.#edits.map(({ untilMs }) => untilMs));
+    const timesMs = [this.#failure?.retryAtMs ?? 0, ...this.#edits.map(({ untilMs }) => untilMs)];
+    return earliest(timesMs.filter((atMs) => atMs > this.#now()));
   }
 
   get warnings(): readonly Warning[] {

@@ -1,6 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
-import type { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
 import { DisclosureRule } from "../../core/drift/disclosure/rule.ts";
 import type { KeptDrift } from "../../core/drift/disclosure/withheld-edits.ts";
 import { toProposedDrift } from "../../core/drift/proposals/candidates.ts";
@@ -22,7 +21,6 @@ interface Deps {
   readonly source: Pick<SourceTracker, "desired" | "inputs" | "privateValues">;
   readonly cache: Pick<ClusterCache, "rollouts">;
   readonly state: Pick<StateStore, "current" | "write">;
-  readonly quotes: WithheldQuotes;
 }
 
 const NO_MANIFESTS: readonly Manifest[] = [];
@@ -31,11 +29,14 @@ const NO_MANIFESTS: readonly Manifest[] = [];
 export class StackDisclosure {
   readonly keeper: EditKeeper;
   readonly #deps: Deps;
+  #showsAll: boolean;
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#showsAll = deps.setup.config.reports.values === true;
     this.keeper = new EditKeeper({
-      ...deps,
+      setup: deps.setup,
+      state: deps.state,
       isWithheld: (drift) => this.#propose({ drift }).withheld !== undefined,
     });
   }
@@ -44,7 +45,18 @@ export class StackDisclosure {
   get rule(): DisclosureRule {
     const { setup, source } = this.#deps;
     const manifests = source.desired?.manifests ?? NO_MANIFESTS;
-    return setup.workingSet.call(createRule, this.#deps, manifests, source.inputs.activeOptions);
+    return setup.workingSet.call(
+      createRule,
+      this.#deps,
+      manifests,
+      source.inputs.activeOptions,
+      this.#showsAll,
+    );
+  }
+
+  /** For a command that a person runs with their own rights, and that stores and publishes nothing. */
+  showAll(): void {
+    this.#showsAll = true;
   }
 
   /** A drift as a pull request may have it. */
@@ -69,7 +81,7 @@ export class StackDisclosure {
       ...active.flatMap((each) => each.drifts.map(({ drift }) => drift)),
       ...this.keeper.edits.flatMap((each) => each.drifts),
     ];
-    this.#deps.quotes.replace(
+    this.#deps.source.inputs.secrets.quotes?.replace(
       new Set(drifts.flatMap((drift) => [...this.rule.showDrift(drift).withheld])),
     );
   }
@@ -83,11 +95,11 @@ function createRule(
   { cache, setup }: Deps,
   manifests: readonly Manifest[],
   inputs: InputOptions,
+  showsAll: boolean,
 ): DisclosureRule {
-  const { reports } = setup.config;
   return new DisclosureRule({
-    showsAll: reports.values === true || setup.hasUsersRights === true,
-    safeNames: reports.safeNames ?? [],
+    showsAll,
+    safeNames: setup.config.reports.safeNames ?? [],
     manifests,
     liveInputs: listLiveInputs(setup.config, inputs),
     typedFieldsOf: (id) => cache.rollouts?.get(objectKey(id))?.facts.typedFields,

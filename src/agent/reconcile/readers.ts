@@ -81,7 +81,9 @@ export class RolloutReaders {
   }
 
   get requeueTimesMs(): readonly number[] {
-    return this.#all.flatMap(({ requeueAtMs }) => requeueAtMs ?? []);
+    return [...this.#all, this.#deps.disclosure.keeper].flatMap(
+      ({ requeueAtMs }) => requeueAtMs ?? [],
+    );
   }
 
   restore(status: StackStatus | undefined, state: StateConfigMap): void {

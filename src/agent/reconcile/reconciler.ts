@@ -1,4 +1,3 @@
-import { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
@@ -110,14 +109,13 @@ export class Reconciler {
     this.requests = new SlowRequests(setup, queue, this.watchdog);
     this.projectHold = new ProjectHold(setup, registry.children.projects);
     this.state = new InheritingStateStore(setup, registry, () => this.relist(), this.projectHold);
-    const quotes = new WithheldQuotes();
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
       errors: this.errors,
       queue,
       calendar: registry.calendar,
-      secrets: { ...registry.secrets.sharedWith(setup), quotes },
+      secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
@@ -128,8 +126,7 @@ export class Reconciler {
     );
     const { cache, errors, otherStacks, projectHold, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
-    const disclosure = new StackDisclosure({ setup, source, cache, state, quotes });
-    this.disclosure = disclosure;
+    const disclosure = (this.disclosure = new StackDisclosure(this));
     const base = { setup, registry, queue, requests, errors, currentStatus, disclosure };
     const announcer = new Announcer(setup, this);
     const deps = { ...base, announcer, cache, otherStacks, projectHold, source, state };
@@ -584,11 +581,9 @@ export class Reconciler {
       ...this.readers.requeueTimesMs,
       ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
-      ...[
-        ...this.planning.retryTimesMs,
-        this.rollouts.retryAtMs,
-        this.disclosure.keeper.requeueAtMs ?? 0,
-      ].filter((atMs) => atMs > (passStartMs ?? nowMs)),
+      ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
+        (atMs) => atMs > (passStartMs ?? nowMs),
+      ),
     ]);
   }
 }

@@ -265,7 +265,6 @@ export class StatusTracker {
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
     const orphanWarnings = cache.kinds.findUnseenOrphanWarnings(snapshot);
-    const hasCompleteLists = staleWarnings.length + orphanWarnings.length === 0;
     const summarizer = setup.workingSet.call(this.#createSummarizer, this);
     const { status: summarized, ...summary } = summarizer.summarize({
       ...execution,
@@ -274,8 +273,7 @@ export class StatusTracker {
       // A preview shows what would be done, not what was reverted earlier.
       previous: isPreview ? { ...this.#own, drift: [] } : this.#own,
       secrets: source.inputs.secrets,
-      rule: disclosure.rule,
-      editOf: (drift) => disclosure.keeper.idOf(drift),
+      disclosure,
       tip: source.tip,
       problems: this.#problems,
       warnings: [
@@ -288,8 +286,7 @@ export class StatusTracker {
         ...staleWarnings,
         ...orphanWarnings,
         ...cache.findWarnings(),
-        ...errors.listWarnings(),
-        ...disclosure.keeper.warnings,
+        ...this.#outputWarnings,
       ],
       leftOut: source.active?.skippedInputs ?? [],
       suspension: this.#suspension(isPreview),
@@ -310,7 +307,6 @@ export class StatusTracker {
       now: this.#lastComparedAt,
     });
     const status = this.#withOtherSyncConditions(summarized, snapshot);
-    const { suspendedInGit } = snapshot.rules;
     const refusals = status.refusals.map((each) =>
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
@@ -327,11 +323,12 @@ export class StatusTracker {
       ...this.#describeProgress(rollout, isFullyObserved, plan.active.some(hasJustDroppedChange)),
       ...this.#otherAgent,
       ...(source.movedCommits.length > 0 && { movedCommits: source.movedCommits }),
-      ...(suspendedInGit !== undefined && { suspendedInGit }),
+      ...suspensionInGit(snapshot),
       ...source.target.status,
       ...this.#failureFields,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
     };
+    const hasCompleteLists = staleWarnings.length + orphanWarnings.length === 0;
     const isVerified = status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision);
     this.#own = reuseIfEqual(this.#own, withVerdict(rollouts.namedChanges.addTo(next), isVerified));
     this.#updateWithFamily();
@@ -433,6 +430,10 @@ export class StatusTracker {
     ];
   }
 
+  get #outputWarnings(): StackStatus["lints"] {
+    return [...this.#deps.errors.listWarnings(), ...this.#deps.disclosure.keeper.warnings];
+  }
+
   get #failureFields(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
     return this.#deps.readers.failures?.status ?? {};
   }
@@ -484,6 +485,12 @@ export class StatusTracker {
     }
     return isFullyObserved || rollout === "incomplete" ? { ...fields, rollout } : fields;
   }
+}
+
+function suspensionInGit({
+  rules: { suspendedInGit },
+}: Snapshot): Pick<StackStatus, "suspendedInGit"> {
+  return suspendedInGit === undefined ? {} : { suspendedInGit };
 }
 
 function timeText(epochMs: number): string {

@@ -151,8 +151,6 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * values.
    */
   readonly isUnmerged?: boolean;
-  /** Whether a person runs the command with their own rights, and only they see its output. */
-  readonly hasUsersRights?: boolean;
   /** In a preview: what the other stacks under the same top-level stack would prune. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
   /** For a command that opens a child alone: whether a commit of the top-level stack gives it the same settings. */

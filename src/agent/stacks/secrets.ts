@@ -1,3 +1,4 @@
+import { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
 import { KnownSecrets } from "../../core/manifests/inputs/known-secrets.ts";
 import type { StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
@@ -24,7 +25,12 @@ export class SecretCollector {
 
   /** What is masked in a stack's output, besides its own secret values. */
   sharedWith({ config, credentials }: StackSetup): StackSecrets {
-    return { known: this.knownSecrets, credentials: credentials.known, stack: config.name };
+    return {
+      known: this.knownSecrets,
+      credentials: credentials.known,
+      stack: config.name,
+      quotes: new WithheldQuotes(),
+    };
   }
 
   collect(stack: string, { values, manifests, watches }: SecretSources): void {

@@ -167,7 +167,7 @@ async function adoptInRenderedObjects(
   { setup, source: { inputs } }: Reconciler,
   drifts: readonly LocatedDrift<AdoptableDrift>[],
   workTree: WorkTreePort,
-): Promise<Partial<Adoption<AdoptableDrift>>> {
+): Promise<Partial<Adoption>> {
   const source = workTree.openSource(setup.config.source.path);
   try {
     return await adoptRenderedDrift({

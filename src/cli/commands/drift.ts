@@ -27,7 +27,10 @@ export async function showDrift(invocation: Invocation): Promise<number> {
   const { installed } = loaded.config;
   const stacks =
     installed === undefined
-      ? await invocation.withEachStack(async ({ stack }) => findDifferences(stack))
+      ? await invocation.withEachStack(async ({ stack }) => {
+          stack.disclosure.showAll();
+          return findDifferences(stack);
+        })
       : (await readStatuses(invocation)).map(describeStoredDifferences);
   const shown = invocation.withoutQuietChildren(
     stacks,

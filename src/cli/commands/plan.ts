@@ -47,6 +47,8 @@ export async function showPlan(invocation: InvocationOf<"plan">): Promise<number
   await (await context.inspect(loaded.config)).requireSupportedVersion();
   const options = { isRefRequested: command.ref !== undefined };
   const { stacks, findings, effects } = await invocation.withAllStacks(async (opened) => {
+    // Markdown is meant for a pull request.
+    if (command.isMarkdown !== true) for (const { stack } of opened) stack.disclosure.showAll();
     const planned = await planStacks(loaded, opened, options);
     const isSummarized = command.output !== "json" && command.isMarkdown !== true;
     if (!isSummarized || !planned.stacks.some(precedesSwitch)) {

@@ -34,7 +34,7 @@ describeReal("lockstep adopt --edit", () => {
     }
     await workspace.commit(FILES);
     await run("sync");
-    await patch("configmap/sky", { data: { colour: "grey", CACHE_KEY: "spring" } });
+    await patch("configmap/sky", { data: { colour: "grey", SESSION_COOKIE: "spring" } });
     await patch("secret/key", { stringData: { pepper: "Summer2027" } });
     expect((await run("drift")).stdout).toContain('from "blue" to "grey"');
 
@@ -54,7 +54,7 @@ describeReal("lockstep adopt --edit", () => {
     const printed = await run("adopt", "--folder", checkout, "--edit", ofSecret);
     expect(printed).toMatchObject({ code: 1, stdout: expect.stringContaining('was "Summer2027"') });
     expect(await readFile(join(checkout, FILE), "utf8")).toBe(
-      FILES[FILE].replace("colour: blue", "colour: grey\n  CACHE_KEY: spring"),
+      FILES[FILE].replace("colour: blue", "colour: grey\n  SESSION_COOKIE: spring"),
     );
     expect(await run("adopt", "--folder", checkout, "--edit", "shop-00000000")).toMatchObject({
       code: 2,

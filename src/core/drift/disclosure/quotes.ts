@@ -11,8 +11,9 @@ export class WithheldQuotes {
 
   /** @param texts All that is withheld at present. */
   replace(texts: ReadonlySet<string>): void {
-    if (texts.size === this.#texts.size && [...texts].every((each) => this.#texts.has(each)))
-      return;
+    const isSame =
+      texts.size === this.#texts.size && [...texts].every((each) => this.#texts.has(each));
+    if (isSame) return;
     const forms = [...texts].flatMap((each) =>
       PLAIN_WORD.test(each) ? [`"${each}"`, `'${each}'`] : each,
     );

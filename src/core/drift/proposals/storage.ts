@@ -227,11 +227,23 @@ function readValue(stored: string | undefined): Json | undefined {
   return stored === undefined ? undefined : parseStrictJson(stored)?.value;
 }
 
+function readWithheld(
+  drift: ProposedDrift,
+  { excerpt, keptAs, path, withheldClass }: StoredDrift,
+): ProposedDrift {
+  return {
+    ...drift,
+    class: withheldClass ?? (path === "" ? "missing" : "changed"),
+    ...(excerpt && { excerpt: excerpt.map(maskCredentials) }),
+    ...(keptAs !== undefined && { edit: keptAs }),
+  };
+}
+
 function parseEntry(stored: unknown): ParsedEntry | undefined {
   const { data: entry } = storedDrift.safeParse(stored);
   const id = entry && parseObjectId(entry.id);
   if (entry === undefined || id === undefined) return undefined;
-  const { path, nextItem, user, at, withheld, excerpt, keptAs } = entry;
+  const { path, nextItem, user, at, withheld } = entry;
   const drift: ProposedDrift = {
     id,
     class: entry.class,
@@ -243,12 +255,8 @@ function parseEntry(stored: unknown): ParsedEntry | undefined {
     ...(user !== undefined && { user: maskedName(user) }),
     ...(at !== undefined && { at }),
   };
-  if (withheld !== undefined) {
-    const kind = entry.withheldClass ?? (path === "" ? "missing" : "changed");
-    const lines = excerpt && { excerpt: excerpt.map(maskCredentials) };
-    const kept = keptAs !== undefined && { edit: keptAs };
-    return { drift: { ...withoutValues(drift, withheld), class: kind, ...lines, ...kept }, entry };
-  }
+  if (withheld !== undefined)
+    return { drift: readWithheld(withoutValues(drift, withheld), entry), entry };
   // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   const isIntact = (drift.live === undefined) === (entry.live === undefined);
   const hasValues = drift.class !== "missing" && isPartOfEdit(drift);

@@ -1,3 +1,4 @@
+import type { WithheldQuotes } from "../../drift/disclosure/quotes.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { once } from "../../model/base/memoize.ts";
@@ -43,7 +44,7 @@ export interface StackSecrets {
   readonly credentials: KnownCredentials;
   readonly stack: string;
   /** The stack's live values that are not known to be harmless. */
-  readonly quotes?: { mask(message: string): string };
+  readonly quotes?: WithheldQuotes;
 }
 
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
@@ -67,6 +68,10 @@ export class SecretValues {
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) this.#longSecrets.push(trimmed);
       else if (trimmed !== "") this.#shortSecrets.add(trimmed);
     }
+  }
+
+  get quotes(): WithheldQuotes | undefined {
+    return this.#processSecrets?.quotes;
   }
 
   /** Whether a value holds a secret, plain or encoded. By default, any checksum counts as one. */

@@ -15,7 +15,7 @@ import { explainUnadopted } from "../messages/adoption.ts";
  * edit.
  */
 export function describeAdoption(
-  adoption: Adoption<AdoptableDrift>,
+  adoption: Adoption,
   context: {
     readonly status: StackStatus;
     readonly files: ReadonlyMap<string, string>;

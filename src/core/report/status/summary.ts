@@ -81,9 +81,11 @@ export interface PassSummaryInput {
    * Git.
    */
   readonly secrets?: SecretValues;
-  readonly rule?: DisclosureRule;
-  /** The id of the withheld edit that has a drift's values. */
-  readonly editOf?: (drift: Drift) => string | undefined;
+  /** Which live values are shown, and the ids of the edits that keep the others. */
+  readonly disclosure?: {
+    readonly rule: DisclosureRule;
+    readonly keeper: { idOf(drift: Drift): string | undefined };
+  };
   /** The newest commit of the source, even if it was rejected. */
   readonly tip: string;
   readonly problems: readonly Problem[];
@@ -192,14 +194,12 @@ function summarizeStack(
   };
 }
 
-function maskFight(
-  fight: FightStatus,
-  { rule = WITHOUT_GIT, secrets }: PassSummaryInput,
-): FightStatus {
+function maskFight(fight: FightStatus, { disclosure, secrets }: PassSummaryInput): FightStatus {
   // `allow` suggests rules that quote the path, so it is dropped if the path had to be masked.
   const { allow: _, ...otherFields } = fight;
   const masked = secrets?.maskPath(fight.path) ?? fight.path;
   const id = parseObjectId(fight.id);
+  const { rule = WITHOUT_GIT } = disclosure ?? {};
   const path = id === undefined ? masked : rule.showPath({ id, path: masked });
   return path === fight.path ? fight : { ...otherFields, path };
 }
@@ -380,15 +380,12 @@ function driftsOf(
     plan.step !== undefined &&
     !isBookkeeping(plan.step) &&
     resultOf(plan, pass)?.kind === "written";
+  const { keeper, rule = WITHOUT_GIT } = pass.disclosure ?? {};
   return plan.drifts.map((planned) => {
     const action = actionOf(planned, plan, pass);
     const maskedDrift = maskPastedSecret(planned, pass);
-    const edit = pass.editOf?.(planned.drift);
-    const describedDrift = describeDrift(
-      maskedDrift.drift,
-      { ...maskedDrift, action, edit },
-      pass.rule ?? WITHOUT_GIT,
-    );
+    const edit = keeper?.idOf(planned.drift);
+    const describedDrift = describeDrift(maskedDrift.drift, { ...maskedDrift, action, edit }, rule);
     const restartedPods = action === "reverted" && planned.rollsPods === true;
     const drift: DriftStatus = restartedPods
       ? { ...describedDrift, rollsPods: true }

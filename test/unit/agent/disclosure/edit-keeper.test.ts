@@ -27,7 +27,10 @@ async function runShop(config = configOf()) {
   let running = runFakeStack(fake);
   await clock.advance(5_000);
   return {
-    ...{ clock, cluster, forge, reportBranch },
+    clock,
+    cluster,
+    forge,
+    reportBranch,
     status: () => fake.reconciler.status,
     kept: async () => readWithheldEdits(fake.reconciler.setup),
     async edit(data: object, id = MAP, manager = "kubectl-edit") {
@@ -160,16 +163,17 @@ test("a value that was proposed while all were shown moves to the Secret, and le
   expect(JSON.stringify(outputs)).not.toContain(PASSWORD);
 });
 
+function editOfSize(id: string, size: number, isManual = true) {
+  return { id, isManual, untilMs: 0, drifts: [{ live: "x".repeat(size) }] };
+}
+
 test("a full Secret drops the edits of programs first, then the oldest, and any that is too large alone", () => {
-  function edit(id: string, size: number, isManual = true) {
-    return { id, isManual, untilMs: 0, drifts: [{ live: "x".repeat(size) }] };
-  }
   const edits = [
-    edit("old", 4e5),
-    edit("a", 4e5),
-    edit("b", 4e5),
-    edit("program", 1, false),
-    edit("huge", 1e6),
+    editOfSize("old", 4e5),
+    editOfSize("a", 4e5),
+    editOfSize("b", 4e5),
+    editOfSize("program", 1, false),
+    editOfSize("huge", 1e6),
   ];
   expect(selectFitting(edits).map(({ id }) => id)).toEqual(["a", "b"]);
 });

@@ -99,17 +99,45 @@ describe("a field that cannot hold a secret", () => {
 
 describe("free text", () => {
   test.each([
-    ...["", "true", "OFF", "debug", "json", "99999", "-1", "0.75", "25%", "512Mi", "64MB"],
-    ...["30s", "1h30m", "v2", "1.4.10", "v1.5.0-rc.1", "-Xmx2g", "--log-level=debug"],
+    "",
+    "true",
+    "OFF",
+    "debug",
+    "json",
+    "99999",
+    "-1",
+    "0.75",
+    "25%",
+    "512Mi",
+    "64MB",
+    "30s",
+    "1h30m",
+    "v2",
+    "1.4.10",
+    "v1.5.0-rc.1",
+    "-Xmx2g",
+    "--log-level=debug",
     "2027-01-08T12:00:00Z",
   ])("of a harmless shape is shown: %j", (text) => {
     expect(showText(text)).toBe(text);
   });
 
   test.each([
-    ...["Summer2027", "hunter", "493817", "100000", "123456m", "1e10", "1.2.3-Summer2027"],
-    ...["sk_live_4eC39HqLyjWDarjt", "mysql -uroot -pdebug", "https://hooks.example/T1/B2"],
-    ...["4111 1111 1111 1111", "1234/5678", "!@$%^&", "пароль", "(withheld)x"],
+    "Summer2027",
+    "hunter",
+    "493817",
+    "100000",
+    "123456m",
+    "1e10",
+    "1.2.3-Summer2027",
+    "sk_live_4eC39HqLyjWDarjt",
+    "mysql -uroot -pdebug",
+    "https://hooks.example/T1/B2",
+    "4111 1111 1111 1111",
+    "1234/5678",
+    "!@$%^&",
+    "пароль",
+    "(withheld)x",
   ])("of any other shape is withheld whole: %j", (text) => {
     expect(showText(text)).toBe(WITHHELD);
   });
