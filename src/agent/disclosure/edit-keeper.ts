@@ -31,7 +31,7 @@ interface Deps {
   readonly setup: StackSetup;
   readonly state: Pick<StateStore, "current" | "write">;
   /** Whether a pull request cannot have the drift's values. */
-  readonly isWithheld: (drift: Drift | KeptDrift) => boolean;
+  readonly isWithheld: (drift: KeptDrift) => boolean;
 }
 
 /** The newest edit with each drift, by `driftIdentity`. */
@@ -66,7 +66,7 @@ export class EditKeeper {
   }
 
   get warnings(): readonly Warning[] {
-    if (this.#failure === undefined) return [];
+    if (this.#failure === undefined || this.#edits === NONE) return [];
     const what = `withheld edits cannot be stored, and are lost when the agent restarts: ${this.#failure.message}`;
     return [{ where: "reports.offer", what }];
   }

@@ -101,7 +101,7 @@ function createRule(
     showsAll,
     safeNames: setup.config.reports.safeNames ?? [],
     manifests,
-    liveInputs: listLiveInputs(setup.config, inputs),
+    listLiveInputs: () => listLiveInputs(setup.config, inputs),
     typedFieldsOf: (id) => cache.rollouts?.get(objectKey(id))?.facts.typedFields,
   });
 }

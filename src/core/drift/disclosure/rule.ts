@@ -20,7 +20,7 @@ export interface DisclosureSettings {
   /** The manifests of the synced commit, sorted by key. */
   readonly manifests?: readonly Manifest[];
   /** The variables and Helm values that come from the cluster. A manifest may have them, but Git does not. */
-  readonly liveInputs?: readonly string[];
+  readonly listLiveInputs?: () => readonly string[];
   /** See `KindFacts.typedFields`. */
   readonly typedFieldsOf?: (id: ObjectId) => readonly string[] | undefined;
 }
@@ -73,6 +73,11 @@ export class DisclosureRule {
       .map(stableBodyOf);
     return new Set(this.#withoutLiveInputs(scalarStringsOf(bodies)));
   });
+  readonly #liveInputs = once(() =>
+    (this.#settings.listLiveInputs?.() ?? [])
+      .flatMap((text) => text.split("\n"))
+      .filter(({ length }) => length >= INPUT_LENGTH_MIN),
+  );
 
   constructor(settings: DisclosureSettings) {
     this.#settings = settings;
@@ -141,10 +146,7 @@ export class DisclosureRule {
   }
 
   #withoutLiveInputs(texts: readonly string[]): readonly string[] {
-    const inputs = (this.#settings.liveInputs ?? [])
-      .flatMap((text) => text.split("\n"))
-      .filter(({ length }) => length >= INPUT_LENGTH_MIN);
-    return texts.filter((text) => !inputs.some((input) => text.includes(input)));
+    return texts.filter((text) => !this.#liveInputs().some((input) => text.includes(input)));
   }
 
   #startWalk(id: ObjectId, textsInGit: () => readonly string[]): Walk {
