@@ -214,6 +214,8 @@ export interface ClusterPort {
     request: WriteGuard & {
       readonly ref: ObjectRef;
       readonly patch: readonly JsonPatchOperation[];
+      /** The patch only ends the stack's ownership, which the access policy allows more widely. */
+      readonly isRelease?: true;
     },
   ): Promise<JsonObject>;
   /**

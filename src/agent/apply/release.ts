@@ -59,7 +59,7 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
   // A successor's marks may need a patch of their own.
   for (let patchesLeft = typeof successor === "object" ? 2 : 1; patchesLeft > 0; patchesLeft -= 1) {
     const patch = planObjectRelease({ ...input, live: stored });
-    stored = await cluster.patchMetadata({ ref, patch });
+    stored = await cluster.patchMetadata({ ref, patch, isRelease: true });
     // A mutating webhook may have changed the object in the same request, so check what was stored.
     if (planObjectRelease({ live: stored, managers, time }).length === 0) return RELEASED;
   }

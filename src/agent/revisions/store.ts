@@ -85,7 +85,7 @@ export class RevisionStore<Inputs> {
       if (withdrawn !== undefined) return this.#refuse(entry, withdrawn);
       const manifests = (await archive.readObjects(entry))?.listManifests();
       if (manifests === undefined) return undefined;
-      const [violation] = this.#setup.policy.checkManifests(manifests);
+      const [violation] = this.#setup.policy.checkManifests(manifests, "applied");
       if (violation !== undefined) return this.#refuse(entry, violation.what);
       return archive.read(entry, async (readPart) =>
         restoreRevision<Inputs>(entry, { manifests, readPart }, options),

@@ -236,20 +236,21 @@ export function createSetup(
       stateId.namespace,
     ]);
   }
+  const policy = new AccessPolicy(latestConfig, stack);
   const [renderSet, background] = [new Memos(), new BackgroundWork()];
   return {
     background,
     config: stack,
     credentials,
     mask: new OutputMask(credentials.known),
-    policy: new AccessPolicy(latestConfig, stack),
+    policy,
     term,
     clusterFor: (each) => scopedClusterOf(each),
     userPortsFor: (each) => ({
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
     }),
-    rules: compileRules(stack, config.agent, ids),
+    rules: { ...compileRules(stack, config.agent, ids), closedNamespace: policy.closedNamespace },
     idsOf,
     overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),

@@ -292,7 +292,7 @@ export class SourceTracker {
    * stack can make a rejected tip valid.
    */
   recheckReservedNames(wasStackRemoved: boolean): void {
-    if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) {
+    if (this.#setup.policy.checkManifests(this.desired?.manifests ?? [], "applied").length > 0) {
       this.#deactivate();
       // An activation that is under way may bring the revision back.
       this.#activation = this.#activation.catch(() => undefined).then(() => this.#deactivate());

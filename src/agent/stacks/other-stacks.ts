@@ -1,4 +1,4 @@
-import { mayOverlap, mayReadStack } from "../../core/config/access/policy.ts";
+import { mayOverlap, mayReadStack, mayTakeFrom } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { hasTakenFilesOf } from "../../core/config/children/renames.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
@@ -12,6 +12,7 @@ import {
   keysOf,
   type OtherStack,
   type OtherStackLists,
+  type OwnerLabels,
   type Snapshot,
 } from "../../core/plan/model/snapshot.ts";
 import { listLeavingAccounts } from "../../core/plan/policy/account-rights.ts";
@@ -108,11 +109,12 @@ export class OtherStacks {
   /** Adds a lookup of single objects to `describe`. The stack gets a pass when an answer changes. */
   describeForPlan(
     orphans: ReadonlySet<ObjectKey>,
-  ): Pick<Snapshot, "otherStacks" | "foreign" | "leavingAccounts"> {
+  ): Pick<Snapshot, "otherStacks" | "foreign" | "isProtectedOwner" | "leavingAccounts"> {
     const { config, isUnmerged, stacks, term } = this.#setup;
     this.#registry.objects.forgetLookups(config.name);
     const described = {
       otherStacks: this.describe(orphans),
+      isProtectedOwner: this.#isProtectedOwner,
       leavingAccounts: orphans.size === 0 ? undefined : listLeavingAccounts(config, stacks.current),
     };
     if (!this.#isPreview && stacks.current.all.length === 1) return described;
@@ -131,6 +133,22 @@ export class OtherStacks {
       },
     };
   }
+
+  /** It covers the stacks that this one may not see. A stack of another agent, or a former one, is not protected. */
+  readonly #isProtectedOwner = ({ name, partOf }: OwnerLabels): boolean => {
+    const { config, idsOf, stacks } = this.#setup;
+    const owner = [...stacks.current.all, ...this.#reader.list()].find((each) => {
+      const { applySetId, earlierApplySetIds } = idsOf(each);
+      return applySetId === partOf || earlierApplySetIds.has(partOf);
+    });
+    // A child whose parent has not read its first commit is known only by its state.
+    const recorded = this.#registry.children.nameOwners?.get(name) ?? "foreign";
+    const isUnread =
+      recorded !== "foreign" &&
+      stacks.current.get(name) === undefined &&
+      declaresChildren(stacks.current.get(recorded.root) ?? {});
+    return (owner !== undefined || isUnread) && !mayTakeFrom(config, owner);
+  };
 
   #findObject(key: ObjectKey): ForeignObject | undefined {
     const { config, isUnmerged, stacks } = this.#setup;

@@ -248,7 +248,9 @@ export class ScopedCluster implements ClusterPort {
   close: ClusterPort["close"] = async () => this.#cluster.close();
 
   /** Returns a write request if the policy allows it. @throws {ClusterError} */
-  async #allowed<Request extends { readonly ref: ObjectRef }>(request: Request): Promise<Request> {
+  async #allowed<Request extends { readonly ref: ObjectRef; readonly isRelease?: true }>(
+    request: Request,
+  ): Promise<Request> {
     const { id } = request.ref;
     const isLimited = this.policy.limitsNamespaces;
     // Look up the kind's real scope before checking the policy: the server ignores the namespace
@@ -259,7 +261,9 @@ export class ScopedCluster implements ClusterPort {
       throw new ClusterError("unknown-kind", message);
     }
     const scopedId = served?.isNamespaced === false ? { ...id, namespace: "" } : id;
-    const reason = this.policy.denyWrite(scopedId);
+    const reason = request.isRelease
+      ? this.policy.denyMember(scopedId)
+      : this.policy.denyWrite(scopedId);
     if (reason !== undefined) throw new ClusterError("forbidden", describeDenial(id, reason));
     return request;
   }

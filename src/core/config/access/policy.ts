@@ -7,9 +7,10 @@ import {
   sessionsSecretName,
   stackObjectName,
 } from "../../model/base/stack-object-name.ts";
-import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { isOfNamespace, kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
+import { rootNameOf } from "../children/names.ts";
 import { isForeignEnvironment, isInEnvironmentNamespaces } from "../environments/settings.ts";
 import { inputSourcesOf } from "../input-sources.ts";
 import { findProjectDenial, permitsAllNamespaces } from "../values/project-limits.ts";
@@ -21,6 +22,8 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 const RESERVED = "the name is reserved for the agent";
+const CLOSED =
+  "the agent's namespace holds every stack's secrets, and this child is not in children.allow.agentNamespace";
 
 /** Do not cache `stacks`: stacks are added and removed while a policy is in use. */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
@@ -72,6 +75,27 @@ export class AccessPolicy {
   }
 
   denyWrite(id: ObjectId): string | undefined {
+    return this.denyMember(id) ?? (this.isClosed(id) ? CLOSED : undefined);
+  }
+
+  /** Whether the object is the agent's namespace or is in it, and the stack may not write there. */
+  isClosed(id: ObjectId): boolean {
+    return isOfNamespace(id, this.closedNamespace);
+  }
+
+  /** The agent's namespace, if the stack is a child that the configuration does not admit to it. */
+  get closedNamespace(): string | undefined {
+    const { agent, stacks } = this.#config;
+    return mayWriteInAgentNamespace(this.#stack, agent.namespace, stacks)
+      ? undefined
+      : agent.namespace;
+  }
+
+  /**
+   * Checks an object that the stack already has. A child may keep and release what it once wrote in the
+   * agent's namespace, so that its other objects stay protected and its removal can finish.
+   */
+  denyMember(id: ObjectId): string | undefined {
     const kinds = this.#stack.allow?.kinds ?? [];
     const kind = kindKey(id);
     if (kinds.length > 0 && !kinds.includes(kind)) {
@@ -105,7 +129,7 @@ export class AccessPolicy {
     if (spansNamespaces && project !== undefined) {
       return `it reads all namespaces, and project ${project.name} permits only some`;
     }
-    return this.#isProtectedSecret(id) ? "the Secret belongs to the agent" : this.denyWrite(id);
+    return this.#isProtectedSecret(id) ? "the Secret belongs to the agent" : this.denyMember(id);
   }
 
   #isProtectedSecret(id: ObjectId): boolean {
@@ -129,9 +153,13 @@ export class AccessPolicy {
     return ["lockstep", this.#config.agent.name].some((each) => `${name}-`.startsWith(`${each}-`));
   }
 
-  checkManifests(manifests: readonly Manifest[]): readonly Problem[] {
+  /** @param revision `applied` checks a revision that has run before, as `denyMember` does. */
+  checkManifests(
+    manifests: readonly Manifest[],
+    revision: "new" | "applied" = "new",
+  ): readonly Problem[] {
     return this.#findPossiblyDenied(manifests).flatMap(({ id, location }) => {
-      const reason = this.denyWrite(id);
+      const reason = revision === "new" ? this.denyWrite(id) : this.denyMember(id);
       if (reason === undefined) return [];
       return {
         where: formatLocation(location),
@@ -188,6 +216,30 @@ export class AccessPolicy {
 }
 
 /**
+ * A pod in the agent's namespace can mount every stack's secrets. So only the configuration admits a child:
+ * by its name, or by the top-level stack's `allow.namespaces`. The child's own list may come from Git.
+ */
+function mayWriteInAgentNamespace(
+  stack: StackConfig,
+  agentNamespace: string,
+  stacks: readonly StackConfig[],
+): boolean {
+  if (stack.parent === undefined || stack.children?.allow.agentNamespace?.includes(stack.name)) {
+    return true;
+  }
+  const root = stacks.find(({ name }) => name === rootNameOf(stack));
+  return root?.allow?.namespaces.includes(agentNamespace) === true;
+}
+
+/**
+ * Whether `lockstep.dev/take-over` lets `stack` take an object that the stack `owner` of the same agent still
+ * has in Git. A child may do so only from its descendants, whose declarations it controls anyway.
+ */
+export function mayTakeFrom(stack: StackConfig, owner: StackConfig | undefined): boolean {
+  return stack.parent === undefined || owner?.parent?.lineage.includes(stack.name) === true;
+}
+
+/**
  * Whether `stack` may use the manifests and cached objects of `other`. A tenant may do so only if both
  * have the same service account and allowed namespaces.
  */
@@ -218,7 +270,7 @@ function isSessionsSecret(id: ObjectId): boolean {
   return kindKey(id) === "Secret" && id.name.startsWith(sessionsSecretName(""));
 }
 
-function isTenant({ serviceAccount, allow }: StackConfig): boolean {
+export function isTenant({ serviceAccount, allow }: StackConfig): boolean {
   return (
     serviceAccount !== undefined ||
     (allow !== undefined && allow.namespaces.length + allow.kinds.length > 0)

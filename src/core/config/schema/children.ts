@@ -98,6 +98,10 @@ export const childrenConfig = section({
       .array(stackName)
       .default([])
       .describe("Names of former stacks whose state and objects a child may take over."),
+    agentNamespace: z
+      .array(stackName)
+      .optional()
+      .describe("Children that may write in the agent's namespace, and so read all secrets."),
     analysis: optionalFlag.describe(
       "If `true`, a declaration in Git may set `gates.analysis`. Its queries can read any metric.",
     ),

@@ -85,3 +85,8 @@ export function idOfSelection(
 ): ObjectId {
   return { group: groupOf(of.apiVersion), kind: of.kind, namespace: of.namespace, name: of.name };
 }
+
+/** Whether the object is in the namespace, or is that Namespace. */
+export function isOfNamespace(id: ObjectId, namespace: string | undefined): boolean {
+  return (kindKey(id) === "Namespace" ? id.name : id.namespace) === namespace;
+}

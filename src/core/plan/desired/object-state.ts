@@ -44,6 +44,7 @@ import {
 } from "../model/snapshot.ts";
 import {
   findOwner,
+  findOwnerOfDeleted,
   findTakeOver,
   findUnlabelledOwner,
   type OwnedObject,
@@ -217,7 +218,7 @@ export function buildObjectState(
   const storedHistory = snapshot.history.get(key) ?? NO_HISTORY;
   const observation = snapshot.observations.get(key);
   const live = observation?.kind === "present" ? observation.object : undefined;
-  const owner = ownerOf(key, { live, history: storedHistory }, snapshot);
+  const owner = ownerOf(manifest, { live, history: storedHistory }, snapshot);
   const chosenMode = modeOf(manifest, snapshot.rules);
   const takeOver = findTakeOver(manifest, { live, owner, history: storedHistory }, snapshot);
   const subject = { live, owner, history: storedHistory, takeOver };
@@ -400,14 +401,15 @@ function findWatchedEdits(
 }
 
 function ownerOf(
-  key: ObjectKey,
+  manifest: Manifest,
   { live, history }: Omit<OwnedObject, "owner">,
   snapshot: Snapshot,
 ): Owner {
-  if (live === undefined) return { kind: "nobody" };
+  if (live === undefined)
+    return findOwnerOfDeleted(manifest, history, snapshot) ?? { kind: "nobody" };
   const owner = findOwner(live, snapshot.rules);
   if (owner.kind !== "nobody") return owner;
-  return findUnlabelledOwner({ key, live, history }, snapshot) ?? owner;
+  return findUnlabelledOwner({ key: objectKey(manifest.id), live, history }, snapshot) ?? owner;
 }
 
 type ObjectPolicy = Pick<ObjectState, "manifest" | "live" | "mode" | "sharing">;

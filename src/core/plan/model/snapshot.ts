@@ -106,6 +106,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly suspendedInGit?: string | undefined;
   /** Names the setting of a Flux or Argo CD object that turns pruning off. */
   readonly pruneBan?: string | undefined;
+  /** The agent's namespace, if the stack is a child that may not write there. */
+  readonly closedNamespace?: string | undefined;
   readonly fights: FightRules;
   readonly restarts: RestartRules;
   readonly prune: {
@@ -179,6 +181,12 @@ export interface LeavingAccount {
   readonly recordNamespace: string;
   /** Whether the child is the planned stack, or is removed only after it. */
   readonly outlivesSelf: boolean;
+}
+
+/** The stack that a live object's labels name. */
+export interface OwnerLabels {
+  readonly name: string;
+  readonly partOf: string;
 }
 
 /** Another stack of the same agent. */
@@ -359,6 +367,8 @@ export interface Snapshot {
   readonly ancestorNamespaces?: ReadonlySet<string>;
   /** The other stacks of the same agent. */
   readonly otherStacks: OtherStackLists;
+  /** Whether an owner keeps its objects from this stack until it drops them, whatever their annotations say. */
+  readonly isProtectedOwner?: (owner: OwnerLabels) => boolean;
   readonly foreign?: ForeignObjects;
   /** Set for a stack that has orphans. */
   readonly leavingAccounts?: readonly LeavingAccount[] | undefined;
@@ -560,6 +570,8 @@ export interface ObjectHistory {
    * Consecutive drift checks and writes that failed because another client wrote at the same time.
    */
   readonly conflictCount: number;
+  /** The protected owner for which the object is held. It stays the owner if the object is deleted. */
+  readonly awaitedOwner?: OwnerLabels | undefined;
   /** The field manager named by an accepted revert annotation still on the object, or empty. */
   readonly acceptedRevertManager: string;
   /**
@@ -598,6 +610,7 @@ export const NO_HISTORY: ObjectHistory = {
   recordedSources: undefined,
   sourceReads: undefined,
   conflictCount: 0,
+  awaitedOwner: undefined,
   acceptedRevertManager: "",
   transferred: [],
   fights: NO_FIGHTS,

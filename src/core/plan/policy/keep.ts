@@ -9,7 +9,13 @@ import { maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
-import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import {
+  isOfNamespace,
+  kindKey,
+  type ObjectId,
+  type ObjectKey,
+  objectKey,
+} from "../../model/object/object-id.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import { namespaceId } from "../../rollout/graph/model/object-set.ts";
 import type { KeepReason } from "../model/plan.ts";
@@ -128,6 +134,9 @@ function explainProtection(
 function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): string | undefined {
   if (!rules.prune.isEnabled) return `pruning is off (${rules.pruneBan ?? "prune.enabled"})`;
   const id = idOf(object);
+  if (isOfNamespace(id, rules.closedNamespace)) {
+    return "this child may not write in the agent's namespace; delete it by hand";
+  }
   if (isCrd(id) && rules.skipsCrds === true) {
     return "no CRD is pruned while helm.skipCrds is set, or helm.crds has skip";
   }

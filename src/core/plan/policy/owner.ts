@@ -7,13 +7,14 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
-import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
 import {
   type EarlierManifest,
   findStackWithKey,
   manifestAtKey,
   type ObjectHistory,
+  type OwnerLabels,
   type Snapshot,
   type StackRules,
 } from "../model/snapshot.ts";
@@ -23,7 +24,7 @@ export type Owner =
   | { readonly kind: "ours" }
   /** The object has no stack's labels, so the first apply takes it over. */
   | { readonly kind: "nobody" }
-  | { readonly kind: "other"; readonly name: string; readonly partOf: string };
+  | ({ readonly kind: "other" } & OwnerLabels);
 
 /**
  * Finds the owner by the part-of label, or by the stack label if part-of is missing. A take-over
@@ -48,6 +49,7 @@ export interface OwnedObject {
 /**
  * Whether this stack takes an object over from the stack that owns it.
  * - `already-used`: the take-over annotation has worked once, and does not work again.
+ * - `awaits-removal`: the other stack has to drop the object first, and no annotation changes that.
  * - `awaits-resume`: the other stack has dropped the object, but is suspended.
  * - `needs-stack-check`: the other stack's repository has to be checked first.
  * - `needs-queries`: the manifests at these commits are needed first.
@@ -58,6 +60,7 @@ export type TakeOver =
         | "not-wanted"
         | "wanted"
         | "already-used"
+        | "awaits-removal"
         | "awaits-resume"
         | "needs-stack-check";
     }
@@ -74,9 +77,10 @@ export function findTakeOver(
   { live, owner, history }: OwnedObject,
   snapshot: Snapshot,
 ): TakeOver {
-  if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
+  if (owner.kind !== "other") return { kind: "not-wanted" };
   const move = findMove(manifest, owner.partOf, snapshot);
   if (move !== "not-moving") return { kind: move };
+  if (live === undefined || snapshot.isProtectedOwner?.(owner)) return { kind: "awaits-removal" };
   if (takeOverAnnotationOf(manifest) !== owner.name) return { kind: "not-wanted" };
   // A stack with our name belongs to another agent, which may read this same repository.
   const hasSameName = owner.name === snapshot.rules.name;
@@ -147,6 +151,23 @@ export function findUnlabelledOwner(
   if (!isApplied || isImplicitNamespace(object.live) || wasReleased(object.live)) return undefined;
   const otherStack = findStackWithKey(object.key, { otherStacks });
   return otherStack && { kind: "other", name: otherStack.name, partOf: otherStack.applySetId };
+}
+
+/**
+ * The owner of a deleted object, if this stack was waiting for that owner to drop it. Whichever stack
+ * recreated it first would otherwise own it.
+ */
+export function findOwnerOfDeleted(
+  { id, hook }: Manifest,
+  { awaitedOwner }: ObjectHistory,
+  { otherStacks }: Snapshot,
+): Owner | undefined {
+  // A hook or a Job is deleted once it has run, and its name is then free.
+  if (awaitedOwner === undefined || hook !== undefined || kindKey(id) === "Job.batch")
+    return undefined;
+  const stack = otherStacks.all().find(({ applySetId }) => applySetId === awaitedOwner.partOf);
+  const mayStillDeclare = stack !== undefined && stack.keys?.has(objectKey(id)) !== false;
+  return mayStillDeclare ? { ...awaitedOwner, kind: "other" } : undefined;
 }
 
 /**

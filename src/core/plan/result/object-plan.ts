@@ -239,6 +239,7 @@ function updateHistory(
     uid: ownLive === undefined ? item.history.uid : uidOf(ownLive),
     appliedDigest: readAppliedDigest(ownLive, item.history, rules),
     appliedRevision: appliedRevisionOf(item, rules),
+    awaitedOwner: findAwaitedOwner(item),
     preflight: decision.preflight ?? item.history.preflight,
     ...findJobResultsToStore(item),
     ownMode: modeInManifest(item.manifest.body) ?? "none",
@@ -275,13 +276,25 @@ function actionWithoutWrite(item: ObjectState, decision: Decision): ObjectAction
   return isHeld || isMissing ? "hold" : "keep";
 }
 
+/** A stack that only uses a shared object does not wait for its owner. */
+function findAwaitedOwner({
+  isOwnedByOther,
+  owner,
+  sharing,
+  takeOver,
+}: ObjectState): ObjectHistory["awaitedOwner"] {
+  const isHeld = isOwnedByOther && sharing === undefined && takeOver.kind === "awaits-removal";
+  return isHeld && owner.kind === "other" ? owner : undefined;
+}
+
 function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
   const live = findOwnLiveObject(item);
   const annotatedRevision =
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
   // A take-over annotation works once, and the revision shows whether it was used. So if another
   // stack owns the object, the revision is kept only while Git has that annotation.
-  const dropsRevision = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
+  const dropsRevision =
+    item.owner.kind === "other" && ["not-wanted", "awaits-removal"].includes(item.takeOver.kind);
   return annotatedRevision ?? (dropsRevision ? "" : item.history.appliedRevision);
 }
 

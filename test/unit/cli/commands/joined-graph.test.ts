@@ -65,6 +65,12 @@ test.for([
   ],
   ["a duplicate", COPY, `apps/web/db.yaml:1:1: ${DB} is already defined at apps/db/db.yaml:1:1`, 2],
   [
+    "a take-over by a sibling",
+    copyWith({ "lockstep.dev/take-over": "db" }),
+    "stacks db and web both define it",
+    2,
+  ],
+  [
     "a dependent above its target",
     RAISED,
     `apps/api/api.yaml:1:1: ${API}: its gate to ${DB} (apps/db/db.yaml:1:1) cannot open: Git declares 1.0.0 for it, but 2.0.0 is required`,
@@ -103,7 +109,10 @@ test.for([
   ["a target inside the range", apiAfter(`${DB}@>=1`)],
   ["a target that is unlike any object", apiAfter("StatefulSet.apps/db/operator-made")],
   ["a shared Namespace", { "apps/api/n.yaml": NAMESPACE, "apps/db/n.yaml": NAMESPACE }],
-  ["a take-over", copyWith({ "lockstep.dev/take-over": "db" })],
+  [
+    "a take-over by the parent",
+    { "prod/db.yaml": copyWith({ "lockstep.dev/take-over": "db" })["apps/web/db.yaml"] },
+  ],
   ["a copy in mode off", copyWith({ "lockstep.dev/mode": "off" })],
   [
     "a target that is never updated",

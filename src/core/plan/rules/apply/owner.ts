@@ -20,6 +20,7 @@ function holdForOwner({ item }: ObjectSubject): ApplyCheck {
 }
 
 function explainTakeOver({ kind }: TakeOver, owner: string): string {
+  if (kind === "awaits-removal") return `its removal from ${owner}`;
   if (kind === "awaits-resume") return `the end of the suspension of ${owner}`;
   // The take-over annotation works only once, so it is not suggested again after it was used.
   return kind === "already-used"

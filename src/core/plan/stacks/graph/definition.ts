@@ -1,3 +1,4 @@
+import { mayTakeFrom } from "../../../config/access/policy.ts";
 import type { StackConfig } from "../../../config/agent-config.ts";
 import type { Manifest } from "../../../manifests/manifest.ts";
 import { indexOfKey } from "../../../manifests/parsing/reassembly.ts";
@@ -70,19 +71,18 @@ export function findContenders(definitions: readonly Definition[]): readonly Def
   if (definitions.length < 2) return definitions;
   const managed = definitions.filter((each) => modeIn(each) !== "off");
   const names = new Set(managed.map(({ stack }) => stack.config.name));
-  const formerOwners = new Set(managed.map(formerOwnerOf));
   const contenders = managed.filter(
     ({ stack: { config } }) =>
-      !formerOwners.has(config.name) &&
+      !managed.some((each) => takesOverFrom(config, each)) &&
       config.parent?.tool?.sourceOrder?.laterStacks.some(({ name }) => names.has(name)) !== true,
   );
   // Stacks that take the object from each other still compete.
   return contenders.length === 0 ? managed : contenders;
 }
 
-function formerOwnerOf({ manifest, stack }: Definition): string | undefined {
+function takesOverFrom(owner: StackConfig, { manifest, stack }: Definition): boolean {
   const name = annotationOf(manifest.body, CONTROL_KEYS.takeOver);
-  return name === stack.config.name ? undefined : name;
+  return name === owner.name && name !== stack.config.name && mayTakeFrom(stack.config, owner);
 }
 
 /** The definition that decides what the object becomes; `undefined` if none or several may. */
