@@ -74,7 +74,7 @@ export const GIT_ANNOTATIONS: readonly Setting[] = [
     key: CONTROL_KEYS.takeOver,
     values: "the name of the stack that owns the object",
     default: "another stack's object is held",
-    meaning: "Moves the object to this stack.",
+    meaning: "Moves the object to this stack. A child waits until a sibling or parent drops it.",
   },
   {
     key: CONTROL_KEYS.prune,

@@ -307,7 +307,7 @@ export const REASONS = {
   OwnedByOther: {
     label: "has another owner",
     cause: "The held object belongs to another stack.",
-    nextStep: "Remove it there, or set `lockstep.dev/take-over`.",
+    nextStep: "Remove it there. A top-level stack can set `lockstep.dev/take-over`.",
     endsBy: "user",
     failsPreview: "always",
     becomesStalled: false,

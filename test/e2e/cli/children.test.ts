@@ -89,7 +89,7 @@ describeReal("child stacks", () => {
     const init = await run(
       `init ${url} --token-env GIT_TOKEN --path prod --children /apps/* --config new.yaml --kubeconfig ${kubeconfig}`,
     );
-    expect(init.stdout).toContain("lockstep install --config new.yaml --rbac cluster");
+    expect(init.stdout).toContain("lockstep install --config new.yaml, and again");
     expect(await readFile(join(folder, "new.yaml"), "utf8")).toMatch(
       /folders:.*\s+- \/apps\/\*\s+from:.*\s+- lockstep\n/,
     );

@@ -259,14 +259,16 @@ describeReal("roles", () => {
     "the agent manages its own installation, and neither prunes itself nor removes its own permissions",
     { timeout: 180_000 },
     async () => {
-      const { workspace, source, env, agentKubeconfig, install, isAgentAllowed } =
+      const { workspace, source, env, agentKubeconfig, run, install, isAgentAllowed } =
         await openInstallation();
       const { agentNamespace: namespace, folder, pageUrl, probesUrl } = workspace;
-      await workspace.configure({
+      const selfManaged = {
         source: { ...source, path: "lockstep" },
         stack: { name: "lockstep", namespace, schedule: "* * * * * *" },
-      });
-      const { stdout: installed } = await install("--rbac cluster");
+      };
+      await workspace.configure(selfManaged);
+      const { stdout: installed } = await install();
+      expect(installed).not.toMatch(/escalate|- bind|"\*"/);
       const guide = await readFile(
         join(import.meta.dirname, "../../../docs/guides/self-management.md"),
         "utf8",
@@ -328,6 +330,9 @@ describeReal("roles", () => {
       await mountConfig();
       const agent = startLockstep(["run"], { folder: pod, env });
       await waitForStatus({ inSync: true });
+      expect(await run("check")).toMatchObject({ code: 0 });
+      // A second run prints the same roles. It leaves out only the Namespace, which exists now.
+      expect((await run("install")).stdout).toBe(installed.replace(/^.*?---\n/s, ""));
 
       // An image that cannot be pulled leaves the old pod running, and the next commit repairs it.
       await commit(installed.replace("lockstep:1", "lockstep:broken-2"), {
@@ -345,7 +350,7 @@ describeReal("roles", () => {
       await eventually("the configuration is rejected", async () =>
         agent.output().includes("shedule"),
       );
-      await commit(upgraded.replace("name: test", "name: renamed"), { inSync: true });
+      await commit(upgraded.replace("name: test\n", "name: renamed\n"), { inSync: true });
       await mountConfig();
       await eventually(
         "the configuration is reloaded",
@@ -354,24 +359,53 @@ describeReal("roles", () => {
       );
       expect((await admin().get(deployment)).spec).toEqual(spec);
 
+      // A further stack needs a role in its namespace, which the stack `lockstep` must be able to compare.
+      const shop = {
+        name: "shop",
+        namespace: workspace.namespace,
+        source: { ...source, path: "shop" },
+      };
+      await workspace.commit({ "shop/settings.yaml": stringify(SETTINGS) });
+      await workspace.configure({ ...selfManaged, extraStacks: [shop] });
+      const { stdout: extended } = await run("install");
+      await commit(extended);
+      await git(checkout, ["pull"]);
+      await applyKustomization();
+      await mountConfig();
+      await eventually(
+        "both stacks are in sync",
+        async () => (await run("status")).stdout.match(/: in sync/g)?.length === 2,
+        { timeoutMs: 90_000 },
+      );
+      expect(await run("check")).toMatchObject({ code: 0 });
+
       // Narrower roles are not applied, and removed manifests are not pruned.
-      const objects = parseAllDocuments(upgraded).map((each) => each.toJS());
-      const role = { ...objects.find(({ kind }) => kind === "ClusterRole"), rules: ROLE.rules };
+      const objects = parseAllDocuments(extended).map((each) => each.toJS());
+      const ownRole = objects.find(
+        ({ kind, metadata }) => kind === "Role" && metadata.namespace === namespace,
+      );
+      const role = { ...ownRole, rules: ownRole.rules.slice(0, 1) };
       await commit(stringify(role), {
         orphans: expect.arrayContaining([expect.objectContaining({ action: "keep" })]),
       });
       const { stacks } = await (await fetch(`${pageUrl}/status.json`)).json();
       expect(stacks[0].orphans.filter(({ action }) => action !== "keep")).toEqual([]);
       expect((await admin().get(deployment)).metadata.deletionTimestamp).toBeUndefined();
-      expect(await isAgentAllowed("create secrets -n default")).toBe(true);
+      expect(await isAgentAllowed(`patch deployments -n ${namespace}`)).toBe(true);
 
-      // With the agent stopped, kubectl restores the configuration from the checkout of the first
-      // commit.
+      // With the agent stopped, kubectl restores the configuration from the earlier checkout.
       agent.signal("SIGTERM");
       await agent.exited;
+      const configMap = {
+        apiVersion: "v1",
+        kind: "ConfigMap",
+        namespace,
+        name: "lockstep-agent.config",
+      };
+      await admin().delete(configMap);
       await applyKustomization();
       await mountConfig();
-      expect(await readFile(join(pod, "agent.config.yaml"), "utf8")).not.toContain("renamed");
+      expect(await readFile(join(pod, "agent.config.yaml"), "utf8")).toContain("name: shop");
     },
   );
 });

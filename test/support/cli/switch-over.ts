@@ -21,10 +21,15 @@ const TOKEN = "git-t0ken-of-the-test";
 
 /**
  * Sets up a migration from Flux or Argo CD on the real cluster. The stack `shop` reads that tool's
- * objects in the folder `cluster`, in `enforce` mode, with the roles that `lockstep install`
- * generates.
+ * objects in the folder `cluster`, with the roles that `lockstep install` generates.
+ * @param mode With `observe`, as in docs/migration.md, `lockstep switch` hands over. With `enforce`, it is
+ * enough that the controllers stop.
  */
-export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readonly string[] = []) {
+export async function openSwitchOver(
+  tool: "flux" | "argocd",
+  mode: "observe" | "enforce",
+  allowHosts: readonly string[] = [],
+) {
   const workspace = await openWorkspace();
   const { agentNamespace, folder, namespace } = workspace;
   const server = await startGitServer({ root: folder, token: TOKEN });
@@ -38,7 +43,7 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   const url = `${server.url}/repository.git`;
   await workspace.configure({
     source: { url, tokenEnv: "GIT_TOKEN", path: "cluster", allowHosts },
-    stack: { schedule: "* * * * * *", children: { from: [tool] } },
+    stack: { mode, schedule: "* * * * * *", children: { from: [tool] } },
   });
   const PATH = pathWith("helm", "kustomize");
   const options = { folder, env: { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH } };
@@ -48,6 +53,13 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
     for (const each of controllers) {
       await admin().patch(objectAddressOf(each), { merge: { spec: { replicas } } });
     }
+  }
+
+  async function handOver(): Promise<void> {
+    if (mode === "enforce") return scaleControllers(0);
+    expect(await lockstep(["switch", "--yes", "--timeout", "60s"], options)).toMatchObject({
+      code: 0,
+    });
   }
 
   /** Creates Deployments that are labelled as the controllers of Flux or Argo CD. */
@@ -96,6 +108,6 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
     );
   }
 
-  const helpers = { scale: scaleControllers, addControllers, start, untilAll, readUids };
+  const helpers = { scale: scaleControllers, addControllers, start, handOver, untilAll, readUids };
   return { workspace, namespace, url, ...helpers };
 }

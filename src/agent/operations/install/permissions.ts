@@ -3,7 +3,12 @@ import type { AgentConfig, StackConfig } from "../../../core/config/agent-config
 import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import { inputSourcesOf } from "../../../core/config/input-sources.ts";
-import { loginPermissions, withPodDetails } from "../../../core/config/install/page.ts";
+import { isOwnRole, isUserRole } from "../../../core/config/install/own-roles.ts";
+import {
+  loginPermissions,
+  USER_ROLE_PERMISSIONS,
+  withPodDetails,
+} from "../../../core/config/install/page.ts";
 import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
@@ -81,18 +86,19 @@ const CRD = parseKind("CustomResourceDefinition.apiextensions.k8s.io");
  * @param otherStacks The stacks of the same configuration. They may include this one.
  */
 export function permissionsOf(
-  content: StackContent,
+  given: StackContent,
   agent: AgentConfig["agent"],
   resources: ResourceNamesByKind,
   otherStacks: readonly StackContent[] = [],
 ): StackPermissions {
+  const policy = new AccessPolicy(
+    { agent, stacks: otherStacks.map(({ stack }) => stack) },
+    given.stack,
+  );
+  const content = { ...given, orphans: given.orphans.filter((id) => !policy.isClosed(id)) };
   const own = permissionsOfManifests(content, agent, resources, otherStacks);
   const { desired, recordedHooks = [] } = content;
   const hooks = [...(desired.deleteHooks ?? []), ...recordedHooks];
-  const policy = new AccessPolicy(
-    { agent, stacks: otherStacks.map(({ stack }) => stack) },
-    content.stack,
-  );
   if (hooks.length === 0 || policy.checkManifests(hooks).length > 0) return own;
   const manifests = [...desired.manifests, ...hooks];
   const removal = { ...content, desired: { ...desired, manifests } };
@@ -128,11 +134,11 @@ function permissionsOfManifests(
   ];
   const objectRules = [
     ...desired.manifests.flatMap((each) => [
-      ...objectAccess(each, stack),
+      ...objectAccess(each, stack, agent),
       ...workloadAccess(each, stack),
       ...stuckPodAccess(each, stack),
       ...endpointAccess(each),
-      ...roleGrantAccess(each),
+      ...roleGrantAccess(each, agent),
     ]),
     ...configSourceRules,
     ...relatedObjectAccess(content),
@@ -150,7 +156,10 @@ function permissionsOfManifests(
     ...formerReleaseAccess(stack, content),
     ...tenantSecretAccess(stack, otherStacks),
   ];
-  const forObjects = withPodDetails(toPermissions(objectRules, resources), agent);
+  const forObjects = [
+    ...withPodDetails(toPermissions(objectRules, resources), agent),
+    ...(desired.manifests.some(({ id }) => isUserRole(id, agent)) ? USER_ROLE_PERMISSIONS : []),
+  ];
   const forAgent = [...toPermissions(agentRules, resources), ...loginPermissions(agent)];
   if (stack.serviceAccount === undefined) {
     return { agent: [...forAgent, ...forObjects], tenant: [] };
@@ -222,13 +231,17 @@ function isCustomKind(kind: Kind): boolean {
  * Access to an object in Git. Mode `observe` needs `create` and `patch` too, because RBAC treats a
  * dry run as a write.
  */
-function objectAccess(manifest: Manifest, stack: StackConfig): AccessRules {
+function objectAccess(
+  manifest: Manifest,
+  stack: StackConfig,
+  agent: AgentConfig["agent"],
+): AccessRules {
   const { id } = manifest;
   const mode = modeInStack(id, modeInManifest(manifest.body), stack);
   // Implicit: a Namespace from `createNamespace` without `namespaceMetadata`. It is never deleted.
   const deletes = manifest.isImplicit === true ? [] : deleteVerbs(id, { ...stack, mode });
   const writes = [...(mode === "off" ? [] : APPLY), ...deletes];
-  const isLimitedByName = ["Namespace", kindKey(CRD)].includes(kindKey(id));
+  const isLimitedByName = ["Namespace", kindKey(CRD)].includes(kindKey(id)) || isOwnRole(id, agent);
   const rules = [
     ...readAccess(id),
     { ...id, name: isLimitedByName ? id.name : "", verbs: writes },
@@ -367,12 +380,13 @@ function configSourceAccess(
 
 /**
  * The `escalate` or `bind` verb for a role or binding in Git. An account that already has all of
- * the role's permissions needs neither; see `hasAllPermissionsOfRole`.
+ * the role's permissions needs neither; see `hasAllPermissionsOfRole`. That is so for the agent's own roles,
+ * on which `escalate` would let a commit grant any right.
  * @see
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping
  */
-function roleGrantAccess({ id, body }: Manifest): AccessRules {
-  if (id.group !== RBAC_GROUP) return [];
+function roleGrantAccess({ id, body }: Manifest, agent: AgentConfig["agent"]): AccessRules {
+  if (id.group !== RBAC_GROUP || isOwnRole(id, agent)) return [];
   if (!id.kind.endsWith("Binding")) return [{ ...id, verbs: ["escalate"] }];
   const [kind, name] = [textAt(body, "roleRef", "kind"), textAt(body, "roleRef", "name")];
   return kind && name ? [{ ...id, kind, name, verbs: ["bind"] }] : [];

@@ -21,10 +21,9 @@ import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { withStacksByRef } from "./commits.ts";
 import { resolveOptions } from "./installed-choices.ts";
 import { findMissingNamespaces } from "./missing-namespaces.ts";
-import { clusterWideRoles, deriveRoles } from "./roles.ts";
+import { clusterWideRoles, deriveRoles, namespacesOf } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";
 
 type InstallCommand = CommandOf<"install">;
@@ -51,23 +50,27 @@ export async function printInstall(
   const options = await resolveOptions(command, config, inspector.cluster);
   if (!options.ok) return showValidationErrors(command, options.problems, commandContext);
   const { choices, ingress, userPolicy, wasClusterWide } = options.value;
-  const roles =
-    choices.rbac === "cluster"
-      ? ({ ok: true, value: clusterWideRoles(config) } as const)
-      : await withStacksByRef(config, commandContext, async (each) =>
-          deriveRoles(command.refs, each, wasClusterWide),
-        );
-  if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
-  const installation: Installation = {
+  const settings: Omit<Installation, "rules"> = {
     ...choices,
     ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
     image: choices.image ?? `lockstep:${commandContext.version}`,
-    rules: roles.value.rules,
     ingress,
     userPolicy,
   };
+  async function print(rules: Installation["rules"]): Promise<readonly JsonObject[]> {
+    const draft = { ...settings, rules };
+    const absent = await findMissingNamespaces(namespacesOf(rules), draft, inspector.cluster);
+    return objectsOf(draft, absent.ok ? absent.value : []);
+  }
+  const request = { refs: command.refs, revokesClusterRights: wasClusterWide, print };
+  const roles =
+    choices.rbac === "cluster"
+      ? ({ ok: true, value: clusterWideRoles(config) } as const)
+      : await deriveRoles(request, config, commandContext);
+  if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
+  const installation: Installation = { ...settings, rules: roles.value.rules };
   const missing = await findMissingNamespaces(
     roles.value.namespaces,
     installation,
@@ -106,20 +109,23 @@ export async function printInstall(
   return EXIT_CODES.success;
 }
 
+function objectsOf(
+  installation: Installation,
+  namespaces: readonly string[],
+): readonly JsonObject[] {
+  return [
+    ...namespaces.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+    ...installationManifestsOf(installation),
+  ];
+}
+
 function render(
   { format }: InstallCommand,
   installation: Installation,
   missingNamespaces: readonly string[],
 ): string {
   if (format === "helm-values") return stringify(helmValuesOf(installation), YAML_OPTIONS);
-  const items: readonly JsonObject[] = [
-    ...missingNamespaces.map((name) => ({
-      apiVersion: "v1",
-      kind: "Namespace",
-      metadata: { name },
-    })),
-    ...installationManifestsOf(installation),
-  ];
+  const items = objectsOf(installation, missingNamespaces);
   if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
   return items.map((each) => stringify(each, YAML_OPTIONS)).join("---\n");
 }

@@ -1,11 +1,15 @@
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
+import { predecessorsOf } from "../../../core/config/children/tools.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { type Installation } from "../../../core/config/install/manifests.ts";
 import { EVERY_PERMISSION, rulesByNamespace } from "../../../core/config/install/rbac.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
-import { type StacksByRef } from "./commits.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+import { type StacksByRef, withStacksByRef } from "./commits.ts";
+import { hasInstallation, readUnlessAwaitingOutput, withInstallation } from "./self-management.ts";
 import {
   findApiResources,
   readAsEmptyStacks,
@@ -83,20 +87,72 @@ function describeReadFailures(contents: readonly StackContent[]): readonly strin
     : [`The roles may lack the rights to prune what has left Git, because a read failed: ${first}`];
 }
 
-/** The roles that the stacks need now, at each of `refs`, and for a rollback. @throws {AgentError} */
+/** What `install` is asked for. */
+interface RoleRequest {
+  readonly refs: readonly string[];
+  readonly revokesClusterRights: boolean;
+  /** The objects that `install` prints with these rules. */
+  readonly print: (rules: Roles["rules"]) => Promise<readonly JsonObject[]>;
+}
+
+/**
+ * The roles that the stacks need now, at each of `refs`, for a rollback, and after a switch from Flux or Argo CD.
+ * @throws {AgentError}
+ */
 export async function deriveRoles(
+  request: RoleRequest,
+  config: AgentConfig,
+  context: CommandContext,
+): Promise<Parsed<Roles>> {
+  const switching = config.stacks.filter(
+    (each) => each.mode === "observe" && predecessorsOf(each).length > 0,
+  );
+  const stacks = config.stacks.map(
+    (each): StackConfig => (switching.includes(each) ? { ...each, mode: "enforce" } : each),
+  );
+  return withStacksByRef({ ...config, stacks }, context, async (stacksByRef) => {
+    const needs = await readNeeds(request.refs, stacksByRef);
+    if (!needs.ok) return needs;
+    const { rules, mayGrant } = await deriveRules(needs.value, request, stacksByRef);
+    const notes = [
+      ...switching.map(
+        ({ name }) => `Stack ${name} only observes, but gets the roles that lockstep switch needs.`,
+      ),
+      ...needs.value.notes,
+      mayGrant &&
+        "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
+      request.revokesClusterRights &&
+        "This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.",
+    ].filter((note) => note !== false);
+    return { ok: true, value: { rules, namespaces: namespacesOf(rules), notes } };
+  });
+}
+
+export function namespacesOf(rules: Roles["rules"]): readonly string[] {
+  return [...rules.keys()].filter(Boolean);
+}
+
+/** What the roles must cover. */
+interface Needs {
+  readonly contents: readonly StackContent[];
+  /** Those of `contents` that apply the agent's own manifests. */
+  readonly selfManaging: readonly StackContent[];
+  readonly notes: readonly string[];
+}
+
+/** @throws {AgentError} */
+async function readNeeds(
   refs: readonly string[],
   stacksByRef: StacksByRef,
-  revokesClusterRights: boolean,
-): Promise<Parsed<Roles>> {
+): Promise<Parsed<Needs>> {
   const { config, context } = stacksByRef;
   const stacks = await stacksByRef.list(refs);
   const removed = await readRemovedChildren(stacks, stacksByRef);
   async function read(stack: StackConfig) {
-    const result = await readStackContents(stack, refs, stacksByRef);
+    const result = await readUnlessAwaitingOutput(stack, refs, stacksByRef);
     // A child without a known declaration would lose its rights.
     const hasUnknownChild = removed.some((each) => each.stack.parent?.name === stack.name);
-    if (result.ok || refs.length > 0 || hasUnknownChild) return result;
+    if (result?.ok !== false || refs.length > 0 || hasUnknownChild) return result;
     const running = await readRunningCommit(stack.name, stacksByRef);
     if (running === "" || !declaresChildren(stack)) return result;
     const cause = result.problems.map(describeValidationError).join("; ");
@@ -111,29 +167,62 @@ export async function deriveRoles(
   });
   const problems = await findFatalProblems(unrendered, stacksByRef);
   if (problems.length > 0) return { ok: false, problems };
-  const rendered = results.flatMap((each) => (each.ok ? each.value : []));
+  const rendered = results.flatMap((each) => (each?.ok === true ? each.value : []));
   requireRefs(refs, rendered);
   const unrenderedStacks = unrendered.map(({ stack }) => stack);
+  const awaiting = await readAsEmptyStacks(
+    stacks.filter((_, index) => results[index] === undefined),
+    stacksByRef,
+  );
   const contents = [
     ...rendered,
     ...rollbackContents,
     ...(await readAsEmptyStacks(unrenderedStacks, stacksByRef)),
+    ...awaiting,
     ...removed,
   ];
+  const selfManaging = [...awaiting, ...contents.filter((each) => hasInstallation(each, config))];
+  const notes = [
+    ...awaiting.map(
+      ({ stack: { name, source } }) =>
+        `Stack ${name} has no folder ${source.path} in Git yet, so it gets the roles to manage this output.`,
+    ),
+    ...unrendered.map(describeStackWithoutRoles),
+    ...describeReadFailures(contents),
+  ];
+  return { ok: true, value: { contents, selfManaging, notes } };
+}
+
+/**
+ * A stack that manages the agent needs rights for the printed roles, and those rights may need a role in a
+ * further namespace. So this repeats until no namespace is added.
+ * @throws {ClusterError}
+ */
+async function deriveRules(
+  { contents, selfManaging }: Needs,
+  { print, revokesClusterRights }: RoleRequest,
+  stacksByRef: StacksByRef,
+): Promise<{ readonly rules: Roles["rules"]; readonly mayGrant: boolean }> {
+  const { config } = stacksByRef;
   const resources = await findApiResources(contents, stacksByRef);
-  const permissions = contents.flatMap(
-    (each) => permissionsOf(each, config.agent, resources, contents).agent,
-  );
-  const rules = rulesByNamespace(permissions);
-  const namespaces = [...rules.keys()].filter(Boolean);
-  const notes = [...unrendered.map(describeStackWithoutRoles), ...describeReadFailures(contents)];
-  if (permissions.some(({ verb }) => verb === "escalate" || verb === "bind")) {
-    notes.push(
-      "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
-    );
-  }
-  if (!revokesClusterRights) return { ok: true, value: { rules, namespaces, notes } };
-  notes.push("This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.");
   // `kubectl apply` deletes nothing, so the ClusterRole (the key "") is printed even if it has no rules.
-  return { ok: true, value: { rules: new Map([["", []], ...rules]), namespaces, notes } };
+  const revoked: Roles["rules"] = new Map(revokesClusterRights ? [["", []]] : []);
+  let printedRules: Roles["rules"] | undefined;
+  for (;;) {
+    const printed = printedRules === undefined ? [] : await print(printedRules);
+    const all = contents.map((each) =>
+      selfManaging.includes(each) ? withInstallation(each, printed, config) : each,
+    );
+    const permissions = all.flatMap(
+      (each) => permissionsOf(each, config.agent, resources, all).agent,
+    );
+    const rules = new Map([...revoked, ...rulesByNamespace(permissions)]);
+    if (selfManaging.length === 0 || rules.size <= (printedRules?.size ?? 0)) {
+      return {
+        rules,
+        mayGrant: permissions.some(({ verb }) => ["escalate", "bind"].includes(verb)),
+      };
+    }
+    printedRules = rules;
+  }
 }

@@ -132,7 +132,7 @@ async function prepareForward(scope: SwitchScope, invocation: SwitchInvocation):
   };
 }
 
-/** The roles that `install` derives for mode `observe` let the agent neither delete nor write Helm's records. */
+/** The agent's roles may be older than Git, or made only for observing. */
 async function checkRights(
   scope: SwitchScope,
   { context, loaded }: SwitchInvocation,
@@ -143,10 +143,7 @@ async function checkRights(
     .map((each) => (observing.includes(each.name) ? { ...each, mode: "enforce" as const } : each));
   const names = loaded.stacks.map(({ name }) => name);
   const missing = await findMissingRights({ ...loaded.config, stacks }, names, context);
-  // The agent of a spoke cannot see the hub, so its mode must not be set by hand.
-  const expected = scope.situation.spoke
-    ? "the rules above, or the output of lockstep install --rbac cluster"
-    : "roles for enforcing: set mode: enforce and install the agent again, which only observes while the tool runs";
+  const expected = "the output of lockstep install, or the rules above";
   return missing.map((what) => ({ where: "switch", what, expected }));
 }
 

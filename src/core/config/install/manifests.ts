@@ -41,7 +41,7 @@ export const CONFIG_KEY = "agent.config.yaml";
 export const DEFAULT_USER_ID = 65_532;
 
 /** The name of the agent's ServiceAccount, Deployment and Service, and its ConfigMap's prefix. */
-export function installName({ agent }: AgentConfig): string {
+export function installName({ agent }: Pick<AgentConfig, "agent">): string {
   return dnsLabelOf(agent.name, 50) || "lockstep";
 }
 

@@ -42,10 +42,23 @@ export function withPodDetails(
   return [...permissions, ...details.map((each) => ({ ...each, isOptional: true }))];
 }
 
+const VERBS_BY_USER_ROLE = {
+  viewer: ["get"],
+  operator: ["get", ...ACTION_VERBS.filter((verb) => verb !== "confirm")],
+};
+
+/** All that `userRolesOf` grants. With these permissions, writing those roles needs no `escalate`. */
+export const USER_ROLE_PERMISSIONS: readonly Permission[] = VERBS_BY_USER_ROLE.operator.map(
+  (verb) => ({ ...STACKS_RESOURCE, namespace: "", name: "", verb }),
+);
+
+export function userRoleNamesOf(name: string): readonly string[] {
+  return Object.keys(VERBS_BY_USER_ROLE).map((role) => `${name}-${role}`);
+}
+
 /** The ClusterRoles that an administrator binds to teams. */
 export function userRolesOf(name: string, labels: JsonObject): readonly JsonObject[] {
-  const operator = ["get", ...ACTION_VERBS.filter((verb) => verb !== "confirm")];
-  return Object.entries({ viewer: ["get"], operator }).map(([role, verbs]) => ({
+  return Object.entries(VERBS_BY_USER_ROLE).map(([role, verbs]) => ({
     apiVersion: `${RBAC_GROUP}/v1`,
     kind: "ClusterRole",
     metadata: { name: `${name}-${role}`, labels },

@@ -142,7 +142,7 @@ export function* selectFiles(
   if (target.kind !== "file") {
     const what = "no such file or folder in the repository";
     const expected = "source.path to name a folder or file with manifests";
-    return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected }] };
+    return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected, code: "MissingPath" }] };
   }
   return isBuildFile(path, options)
     ? yield* selectFolder(folderOf(target.entry.path), tree, options)

@@ -19,6 +19,7 @@ export interface Problem {
 export type FindingCode =
   | "Downgrade"
   | "LoginRefused"
+  | "MissingPath"
   | "NoDecryptionKey"
   | "Notifications"
   | "RollbackHook"

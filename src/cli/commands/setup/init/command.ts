@@ -152,7 +152,7 @@ function summaryLines(
   const configFlag = file === DEFAULT_CONFIG ? "" : ` --config ${shellQuote(file)}`;
   const hasChildren =
     childFolders.length > 0 || from === "argocd" || (source && from) !== undefined;
-  const install = `then: lockstep install${configFlag} --rbac cluster, so that a new child needs no new roles`;
+  const install = `then: lockstep install${configFlag}, and again when a child needs a new namespace or kind`;
   return [
     [
       `wrote ${file} with ${countText(stackCount, "stack")}${from === undefined ? "" : " in observe mode"}`,
