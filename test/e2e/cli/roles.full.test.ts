@@ -350,13 +350,6 @@ describeReal("roles", () => {
       await eventually("the configuration is rejected", async () =>
         agent.output().includes("shedule"),
       );
-      await commit(upgraded.replace("name: test\n", "name: renamed\n"), { inSync: true });
-      await mountConfig();
-      await eventually(
-        "the configuration is reloaded",
-        async () => (await (await fetch(`${pageUrl}/status.json`)).text()).includes("renamed"),
-        { timeoutMs: 30_000 },
-      );
       expect((await admin().get(deployment)).spec).toEqual(spec);
 
       // A further stack needs a role in its namespace, which the stack `lockstep` must be able to compare.

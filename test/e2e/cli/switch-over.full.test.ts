@@ -12,7 +12,7 @@ import {
 } from "../../support/manifests/kube-manifests.ts";
 import { startRegistry } from "../../support/network/registry.ts";
 import { LOGIN } from "../../support/network/secrets.ts";
-import { installCrd } from "../../support/rollout/operator-kinds.ts";
+import { ANY_OBJECT_SCHEMA, installCrd } from "../../support/rollout/operator-kinds.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { chart, configMap } from "../../support/stack/render-stack.ts";
 
@@ -59,7 +59,7 @@ describeReal("switching over to Lockstep", () => {
     async (mode) => {
       const [registry] = await Promise.all([
         startRegistry(),
-        ...[KUSTOMIZATION, HELM_RELEASE].map(async (kind) => installCrd(kind, { type: "object" })),
+        ...[KUSTOMIZATION, HELM_RELEASE].map(async (kind) => installCrd(kind, ANY_OBJECT_SCHEMA)),
       ]);
       const switchOver = await openSwitchOver("flux", mode, [registry.host]);
       const { namespace, workspace } = switchOver;

@@ -60,11 +60,14 @@ export async function runFakeCommand(
     config = [],
     files = {},
     overrides = {},
+    resources = [],
     run = runCommand,
   }: {
     readonly config?: readonly string[];
     readonly files?: Record<string, string>;
     readonly overrides?: Partial<CommandContext>;
+    /** What the cluster serves besides ConfigMaps, Secrets and Deployments. */
+    readonly resources?: typeof RESOURCES;
     readonly run?: typeof runCommand;
   } = {},
 ): Promise<LockstepResult> {
@@ -105,7 +108,7 @@ export async function runFakeCommand(
       clusterAs: () => cluster,
       findServerAndContext: async () => ({ server: "https://cluster.example", context: "staging" }),
       requireSupportedVersion: async () => undefined,
-      listResources: async () => RESOURCES,
+      listResources: async () => [...RESOURCES, ...resources],
       findUser: async () => "alice",
       isAllowed: async () => true,
     }),

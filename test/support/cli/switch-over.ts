@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import { annotationOf, idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import {
   type StackStatus,
   statusDocumentSchema,
@@ -14,7 +14,7 @@ import { deployment } from "../manifests/kube-manifests.ts";
 import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
-import { lockstep, startLockstep } from "./run-lockstep.ts";
+import { type LockstepResult, lockstep, startLockstep } from "./run-lockstep.ts";
 import { openWorkspace } from "./workspace.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
@@ -57,9 +57,32 @@ export async function openSwitchOver(
 
   async function handOver(): Promise<void> {
     if (mode === "enforce") return scaleControllers(0);
-    expect(await lockstep(["switch", "--yes", "--timeout", "60s"], options)).toMatchObject({
-      code: 0,
-    });
+    let result: LockstepResult | undefined;
+    void lockstep(["switch", "--yes", "--timeout", "30s"], options).then((each) => (result = each));
+    await eventually(
+      "the switch has ended",
+      async () => {
+        if (tool === "flux") await answerRequests();
+        return result !== undefined;
+      },
+      { timeoutMs: 60_000 },
+    );
+    expect(result?.code, `${result?.stdout}${result?.stderr}`).toBe(0);
+  }
+
+  /** Does the job of Flux's controllers, whose answer shows `switch` that no sync is running. */
+  async function answerRequests(): Promise<void> {
+    for (const [group, kind] of Object.entries({
+      kustomize: "Kustomization",
+      helm: "HelmRelease",
+    })) {
+      const apiVersion = `${group}.toolkit.fluxcd.io/v1alpha1`;
+      for (const each of await admin().list({ apiVersion, kind, namespace })) {
+        const lastHandledReconcileAt = annotationOf(each, "reconcile.fluxcd.io/requestedAt") ?? "";
+        const merge = { status: { lastHandledReconcileAt } };
+        await admin().patch(objectAddressOf(each), { merge }, { subresource: "status" });
+      }
+    }
   }
 
   /** Creates Deployments that are labelled as the controllers of Flux or Argo CD. */

@@ -5,11 +5,29 @@ import {
   textAt,
   textsAt,
 } from "../../../../src/core/model/object/json.ts";
+import { parseKind } from "../../../../src/core/model/object/object-id.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
 type Fake = ReturnType<typeof openFakeStack>;
+
+const RESOURCES = [
+  "Service",
+  "ServiceAccount",
+  "Namespace",
+  ...["Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"].map(
+    (kind) => `${kind}.rbac.authorization.k8s.io`,
+  ),
+]
+  .map(parseKind)
+  .map(({ group, kind }) => ({
+    group,
+    kind,
+    plural: `${kind.toLowerCase()}s`,
+    shortNames: [],
+    isNamespaced: !/^(?:Cluster|Namespace)/.test(kind),
+  }));
 
 async function install(fake: Fake, stack: JsonObject, agent: JsonObject = {}) {
   const text = JSON.stringify({
@@ -19,6 +37,7 @@ async function install(fake: Fake, stack: JsonObject, agent: JsonObject = {}) {
   });
   const result = await runFakeCommand(fake, "install -o json", {
     files: { "agent.config.yaml": text },
+    resources: RESOURCES,
   });
   const items: readonly JsonObject[] = result.code === 0 ? JSON.parse(result.stdout).items : [];
   const grants = items
