@@ -236,21 +236,20 @@ export function createSetup(
       stateId.namespace,
     ]);
   }
-  const policy = new AccessPolicy(latestConfig, stack);
   const [renderSet, background] = [new Memos(), new BackgroundWork()];
   return {
     background,
     config: stack,
     credentials,
     mask: new OutputMask(credentials.known),
-    policy,
+    policy: new AccessPolicy(latestConfig, stack),
     term,
     clusterFor: (each) => scopedClusterOf(each),
     userPortsFor: (each) => ({
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
     }),
-    rules: { ...compileRules(stack, config.agent, ids), closedNamespace: policy.closedNamespace },
+    rules: compileRules(stack, latestConfig, ids),
     idsOf,
     overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
@@ -297,9 +296,10 @@ function sharesBranch({ name, source: { branch, url } }: StackConfig, other: Sta
 
 function compileRules(
   stack: StackConfig,
-  agent: AgentConfig["agent"],
+  config: Pick<AgentConfig, "agent" | "stacks">,
   ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
 ): StackSetup["rules"] {
+  const { agent } = config;
   return {
     name: stack.name,
     ...ids,
@@ -337,6 +337,7 @@ function compileRules(
     ...(stack.helmRecords?.record === true && {
       recordedRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
     }),
+    closedNamespace: new AccessPolicy(config, stack).closedNamespace,
     fights: stack.fights,
     restarts: compileRestarts(stack.secrets),
     prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },

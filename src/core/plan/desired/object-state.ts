@@ -405,8 +405,9 @@ function ownerOf(
   { live, history }: Omit<OwnedObject, "owner">,
   snapshot: Snapshot,
 ): Owner {
-  if (live === undefined)
+  if (live === undefined) {
     return findOwnerOfDeleted(manifest, history, snapshot) ?? { kind: "nobody" };
+  }
   const owner = findOwner(live, snapshot.rules);
   if (owner.kind !== "nobody") return owner;
   return findUnlabelledOwner({ key: objectKey(manifest.id), live, history }, snapshot) ?? owner;

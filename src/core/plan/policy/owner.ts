@@ -163,8 +163,8 @@ export function findOwnerOfDeleted(
   { otherStacks }: Snapshot,
 ): Owner | undefined {
   // A hook or a Job is deleted once it has run, and its name is then free.
-  if (awaitedOwner === undefined || hook !== undefined || kindKey(id) === "Job.batch")
-    return undefined;
+  const isTransient = hook !== undefined || kindKey(id) === "Job.batch";
+  if (awaitedOwner === undefined || isTransient) return undefined;
   const stack = otherStacks.all().find(({ applySetId }) => applySetId === awaitedOwner.partOf);
   const mayStillDeclare = stack !== undefined && stack.keys?.has(objectKey(id)) !== false;
   return mayStillDeclare ? { ...awaitedOwner, kind: "other" } : undefined;

@@ -102,17 +102,17 @@ test.each([
   expect(agent.has(EXTRA)).toBe(true);
 });
 
-describe("a child that had an object there before the upgrade", () => {
-  async function runUpgraded() {
-    const files = { ...IN_FOLDER, "apps/blog/own.yaml": configMapText("own", "1") };
-    const agent = await runParent(files, naming("blog"));
-    await stopEarlierVersion(agent, 5);
-    agent.cluster.requests.length = 0;
-    agent.declare({ prod: { ...agent.prod, children: CHILDREN } });
-    await agent.clock.advance(10_000);
-    return agent;
-  }
+async function runUpgraded() {
+  const files = { ...IN_FOLDER, "apps/blog/own.yaml": configMapText("own", "1") };
+  const agent = await runParent(files, naming("blog"));
+  await stopEarlierVersion(agent, 5);
+  agent.cluster.requests.length = 0;
+  agent.declare({ prod: { ...agent.prod, children: CHILDREN } });
+  await agent.clock.advance(10_000);
+  return agent;
+}
 
+describe("a child that had an object there before the upgrade", () => {
   test("deletes nothing, names the object, and still reverts its other objects", async () => {
     const agent = await runUpgraded();
     expect(agent.statusOf("blog")?.problems[0]?.what).toContain(EXTRA);

@@ -87,12 +87,13 @@ test("a deleted object is recreated by its owner, not by the sibling that waits 
   expect(ownerOf(agent)).toBe("web");
 });
 
+function role(annotations: JsonObject): string {
+  const metadata = { name: "reader", annotations };
+  const apiVersion = "rbac.authorization.k8s.io/v1";
+  return JSON.stringify({ apiVersion, kind: "ClusterRole", metadata });
+}
+
 test("a tenant takes no cluster-scoped object from a sibling that it cannot see", async () => {
-  function role(annotations: JsonObject): string {
-    const metadata = { name: "reader", annotations };
-    const apiVersion = "rbac.authorization.k8s.io/v1";
-    return JSON.stringify({ apiVersion, kind: "ClusterRole", metadata });
-  }
   const kinds = ["ClusterRole.rbac.authorization.k8s.io"];
   const agent = await runParent({
     ...declare("cart", { namespace: "cart", allow: { namespaces: ["cart"], kinds } }),
