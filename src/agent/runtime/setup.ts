@@ -249,7 +249,7 @@ export function createSetup(
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
     }),
-    rules: compileRules(stack, config.agent, ids),
+    rules: compileRules(stack, latestConfig, ids),
     idsOf,
     overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
@@ -296,9 +296,10 @@ function sharesBranch({ name, source: { branch, url } }: StackConfig, other: Sta
 
 function compileRules(
   stack: StackConfig,
-  agent: AgentConfig["agent"],
+  config: Pick<AgentConfig, "agent" | "stacks">,
   ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
 ): StackSetup["rules"] {
+  const { agent } = config;
   return {
     name: stack.name,
     ...ids,
@@ -336,6 +337,7 @@ function compileRules(
     ...(stack.helmRecords?.record === true && {
       recordedRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
     }),
+    closedNamespace: new AccessPolicy(config, stack).closedNamespace,
     fights: stack.fights,
     restarts: compileRestarts(stack.secrets),
     prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },
