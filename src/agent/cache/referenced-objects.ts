@@ -2,7 +2,7 @@ import { setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { isRevisionSecret } from "../../core/plan/inventory/revision-secret.ts";
+import { isStoreSecret } from "../../core/plan/inventory/revision-secret.ts";
 import { hasWatchLabel } from "../../core/rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
@@ -92,7 +92,7 @@ export class ReferencedObjects {
       this.#listSelections.get(listKey(kindAndNamespaceOf(key))),
     ].map((each) => each && this.#watches.stateOf(each));
     const listedObject = namedState?.objects.get(key) ?? listState?.objects.get(key);
-    const watchedObject = listedObject && isRevisionSecret(listedObject) ? undefined : listedObject;
+    const watchedObject = listedObject && isStoreSecret(listedObject) ? undefined : listedObject;
     const object =
       watchedObject && writtenObject && isNewer(writtenObject, watchedObject)
         ? writtenObject

@@ -1,6 +1,6 @@
 import type { Permission } from "../../../src/core/config/install/rbac.ts";
 import { ClusterError } from "../../../src/core/model/base/errors.ts";
-import { isRevisionSecretName } from "../../../src/core/model/base/stack-object-name.ts";
+import { isStoreSecretName } from "../../../src/core/model/base/stack-object-name.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import {
@@ -284,7 +284,7 @@ export class FakeCluster implements ClusterPort {
 
 /** Whether a request is for a Secret with stored revisions. */
 function isAboutRevisions(line: string): boolean {
-  return isRevisionSecretName(/ Secret\/agents\/(.*)/.exec(line)?.[1] ?? "");
+  return isStoreSecretName(/ Secret\/agents\/(.*)/.exec(line)?.[1] ?? "");
 }
 
 /** A set that calls `onChange` after each change. */

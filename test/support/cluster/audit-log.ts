@@ -1,5 +1,5 @@
 import { stat } from "node:fs/promises";
-import { isRevisionSecretName } from "../../../src/core/model/base/stack-object-name.ts";
+import { isStoreSecretName } from "../../../src/core/model/base/stack-object-name.ts";
 import { textAt } from "../../../src/core/model/object/json.ts";
 import { type AuditEntry, readAuditFile } from "./read-audit-file.ts";
 import { realCluster } from "./real-cluster.ts";
@@ -74,7 +74,7 @@ function isForRevisions({ verb, resource, name, body }: AuditEntry): boolean {
   }
   const isKeysApply = verb === "patch" && name === "lockstep-digest-keys";
   const secretName = name || (textAt(body, "metadata", "name") ?? "");
-  return resource === "secrets" && (isKeysApply || isRevisionSecretName(secretName));
+  return resource === "secrets" && (isKeysApply || isStoreSecretName(secretName));
 }
 
 function matchesFilter(entry: AuditEntry, filter: AuditFilter): boolean {

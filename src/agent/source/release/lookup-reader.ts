@@ -12,7 +12,7 @@ import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { annotationOf, idOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { idOfSelection, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
 import { isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
-import { isRevisionSecret } from "../../../core/plan/inventory/revision-secret.ts";
+import { isStoreSecret } from "../../../core/plan/inventory/revision-secret.ts";
 import type { ServedKind } from "../../../ports/cluster-port.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { readOrUnreadable } from "../../runtime/reads.ts";
@@ -120,7 +120,7 @@ export class LookupReader {
     const id = idOf(object);
     const isAgentSecret =
       isSecret(object) &&
-      (isInputsSecret(object) || isRevisionSecret(object) || id.name === "lockstep-digest-keys");
+      (isInputsSecret(object) || isStoreSecret(object) || id.name === "lockstep-digest-keys");
     return !isAgentSecret && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 

@@ -3,7 +3,7 @@ import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import {
-  isRevisionSecretName,
+  isStoreSecretName,
   sessionsSecretName,
   stackObjectName,
 } from "../../model/base/stack-object-name.ts";
@@ -66,7 +66,7 @@ export class AccessPolicy {
    * that are not in Git, such as pods.
    */
   denyRead(id: ObjectId): string | undefined {
-    if (this.#isRevisionSecret(id) || isSessionsSecret(id)) return RESERVED;
+    if (this.#isStoreSecret(id) || isSessionsSecret(id)) return RESERVED;
     if (!isTenant(this.#stack)) return undefined;
     // The ConfigMaps and Secrets of `substitute.from` and `helm.valuesFrom` may be in any namespace.
     const isInputSource =
@@ -141,11 +141,11 @@ export class AccessPolicy {
     return this.#stack.namespace !== namespace || !isTopLevel || this.#hasAgentPrefix(id.name);
   }
 
-  #isRevisionSecret(id: ObjectId): boolean {
+  #isStoreSecret(id: ObjectId): boolean {
     return (
       id.namespace === this.#config.agent.namespace &&
       kindKey(id) === "Secret" &&
-      isRevisionSecretName(id.name)
+      isStoreSecretName(id.name)
     );
   }
 
@@ -201,7 +201,7 @@ export class AccessPolicy {
     const { agent, stacks } = this.#config;
     if (isSessionsSecret(id)) return true;
     if (id.namespace !== agent.namespace) return false;
-    if (this.#isRevisionSecret(id)) return true;
+    if (this.#isStoreSecret(id)) return true;
     if (id.kind === "Lease" && isGroupLeaseName(id.name)) return true;
     if (isTenant(this.#stack)) return this.#hasAgentPrefix(id.name);
     // A stack's state ConfigMap and Lease share one name. The Secret that stores its render inputs

@@ -3,7 +3,7 @@
 import { z } from "zod";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
-import { stackObjectName } from "../../model/base/stack-object-name.ts";
+import { editsSecretName } from "../../model/base/stack-object-name.ts";
 import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { kindKey, type ObjectRef } from "../../model/object/object-id.ts";
 import { findRenderedField } from "../adopt/built/render-comparison.ts";
@@ -26,8 +26,6 @@ export interface WithheldEdit {
   readonly untilMs: number;
 }
 
-/** The type of the Secret. A Secret's type cannot be changed. */
-export const EDITS_TYPE = "lockstep.dev/edits";
 export const EDITS_KEY = "edits.json";
 
 /** For each stack. A Secret holds 1 MiB. */
@@ -36,7 +34,7 @@ const BYTES_MAX = 1_000_000;
 const DEPTH_MAX = 200;
 
 export function editsSecretRef(stack: string, namespace: string): ObjectRef {
-  const name = `${stackObjectName(stack)}.edits`;
+  const name = editsSecretName(stack);
   return { id: { group: "", kind: "Secret", namespace, name }, apiVersion: "v1" };
 }
 

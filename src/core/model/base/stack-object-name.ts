@@ -11,12 +11,16 @@ export function revisionIndexName(stack: string): string {
   return `${stackObjectName(stack)}.revisions`;
 }
 
+export function editsSecretName(stack: string): string {
+  return `${stackObjectName(stack)}.edits`;
+}
+
 /** The name of the Secret with the sessions of an agent's page. */
 export function sessionsSecretName(agent: string): string {
   return `lockstep.sessions.${agent}`;
 }
 
-/** Whether the name is that of any stack's revision index, or of one of its parts. */
-export function isRevisionSecretName(name: string): boolean {
-  return /^lockstep-[a-z\d-]+\.revisions(?:\.|$)/.test(name);
+/** Whether the name is that of any stack's revision index, one of its parts, or its withheld edits. */
+export function isStoreSecretName(name: string): boolean {
+  return /^lockstep-[a-z\d-]+\.(?:revisions(?:\.|$)|edits$)/.test(name);
 }

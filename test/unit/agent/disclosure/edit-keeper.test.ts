@@ -61,7 +61,9 @@ test("a withheld edit is stored whole before its revert, and the report and pull
   const [edit, ...others] = await shop.kept();
   expect(others).toEqual([]);
   expect(edit.drifts.map(({ live }) => live)).toEqual([PASSWORD, "2"]);
-  const writes = shop.cluster.writes().filter((line) => !line.endsWith("/lockstep-shop"));
+  const writes = shop.cluster.requests.filter((line) =>
+    /^(?:apply|patch) (?!ConfigMap\/agents)/.test(line),
+  );
   expect(writes[0]).toBe(`apply ${EDITS}`);
   const command = `lockstep adopt --edit ${edit.id}`;
   expect(shop.forge.pulls[0].body).toContain(command);

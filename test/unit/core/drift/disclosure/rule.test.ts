@@ -189,14 +189,19 @@ describe("a value that a manifest has", () => {
       "an encrypted file",
       { manifests: [manifestOf(MAP, body, { isSensitive: true, generated: [] })] },
     ],
-    ["a ConfigMap in the cluster", { manifests: [manifestOf(MAP, body)], listLiveInputs: () => ["teal"] }],
+    [
+      "a ConfigMap in the cluster",
+      { manifests: [manifestOf(MAP, body)], listLiveInputs: () => ["teal"] },
+    ],
   ])("is withheld if it comes from %s", (_, settings) => {
     expect(showText("teal", undefined, new DisclosureRule(settings))).toBe(WITHHELD);
   });
 
   test("is withheld on Git's side if a render took it from the cluster", () => {
     const drift = { id: MAP, path: "/data/url", desired: "db?k=Summer2027", live: "off" };
-    expect(new DisclosureRule({ listLiveInputs: () => ["Summer2027"] }).showDrift(drift)).toMatchObject({
+    expect(
+      new DisclosureRule({ listLiveInputs: () => ["Summer2027"] }).showDrift(drift),
+    ).toMatchObject({
       desired: WITHHELD,
       live: "off",
     });
