@@ -51,9 +51,9 @@ const sources = fc
   .map((each) => [...each.filter(Boolean), VALUES]);
 
 /** The ConfigMaps that an agent with this stack applies. */
-async function apply(files: Record<string, string>, stack: object, cluster = {}) {
+async function apply(files: Record<string, string>, stack: object, hooks = {}) {
   const manager = runFakeManager();
-  Object.assign(manager.hooks, { renderers: RENDERERS, cluster });
+  Object.assign(manager.hooks, { renderers: RENDERERS, ...hooks });
   const agent = await runParent(files, stack, manager);
   await agent.uninstall();
   return [...agent.cluster.objects.values()]
@@ -65,16 +65,26 @@ async function apply(files: Record<string, string>, stack: object, cluster = {})
 async function importApplication(text: string) {
   const fake = openFakeStack();
   fake.source.commit(FILES);
-  const { stdout } = await runFakeCommand(fake, "init --from argocd -f live.yaml --dry-run", {
+  const written = new Map<string, string>();
+  async function createFile(path: string, content: string): Promise<[]> {
+    written.set(path, content);
+    return [];
+  }
+  await runFakeCommand(fake, "init --from argocd -f live.yaml", {
     files: { "live.yaml": text },
-    overrides: { openRenderers: () => RENDERERS },
+    overrides: { createFile, createPrivateFile: createFile, openRenderers: () => RENDERERS },
   });
-  const { cluster, stacks } = parse(stdout);
+  const { cluster, stacks, withheldValuesFile } = parse(written.get("agent.config.yaml"));
+  const withheld = JSON.parse(written.get(withheldValuesFile) ?? "{}");
   // The fake cluster lacks the namespace `default`, which would hide objects of the stack's own.
   const { name: _, namespace: __, ...stack } = stacks[0];
   // The fake renderer contacts no host, and the fake server knows the repository by this address.
   const source = { ...stack.source, url: SOURCE_WITH_CHARTS.url };
-  return apply(FILES, { ...stack, source, mode: "enforce" }, { argocd: cluster.argocd });
+  return apply(
+    FILES,
+    { ...stack, source, mode: "enforce" },
+    { cluster: { argocd: cluster.argocd }, withheld },
+  );
 }
 
 test("an imported Application gives the same objects as the same one in Git", async () => {

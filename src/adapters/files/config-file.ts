@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import { readFile, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { configFileError } from "../../core/config/parsing/parser.ts";
 import { decodeText } from "../../core/manifests/files/text-encoding.ts";
@@ -12,6 +13,7 @@ export const CONFIG_FILES = {
   readConfig: readConfigFile,
   watchConfig: watchConfigFile,
   createFile: createConfigFile,
+  createPrivateFile,
   hasFile: async (path: string): Promise<boolean> => existsSync(path),
 };
 
@@ -21,15 +23,39 @@ async function createConfigFile(
   text: string,
   mayReplace = false,
 ): Promise<readonly Problem[]> {
+  return reportWrite(path, async () => writeFile(path, text, { flag: mayReplace ? "w" : "wx" }));
+}
+
+/** The folder ignores itself, so the user's own `.gitignore` needs no change. */
+async function createPrivateFile(
+  path: string,
+  text: string,
+  mayReplace: boolean,
+): Promise<readonly Problem[]> {
+  return reportWrite(path, async () => {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeFile(join(dirname(path), ".gitignore"), "*\n");
+    // A file that is overwritten would keep its mode.
+    if (mayReplace) await rm(path, { force: true });
+    await writeFile(path, text, { flag: "wx", mode: 0o600 });
+  });
+}
+
+async function reportWrite(path: string, write: () => Promise<void>): Promise<readonly Problem[]> {
   try {
-    await writeFile(path, text, { flag: mayReplace ? "w" : "wx" });
+    await write();
     return [];
   } catch (error) {
     const code = errorCode(error);
     if (code === undefined) throw error;
     const what = code === "EEXIST" ? "the file already exists" : `cannot write the file (${code})`;
+    const force = code === "EEXIST" ? "--force to replace it, " : "";
     return [
-      { where: path, what, expected: "another file with --config, or --dry-run to print it" },
+      {
+        where: path,
+        what,
+        expected: `${force}another file with --config, or --dry-run to print it`,
+      },
     ];
   }
 }

@@ -34,7 +34,7 @@ export async function runUntilStopped(
   const problems = refuseOpenPage(initialConfig.config, options.config);
   if (problems.length > 0) return showValidationErrors(options, problems, context);
   const watcher = new ConfigWatcher(options, initialConfig, context);
-  const stopWatching = context.watchConfig(options.config, async () => watcher.reload());
+  const stopWatching = watcher.watch();
   try {
     while (!context.signal.aborted) {
       const progress = startProgress(context);

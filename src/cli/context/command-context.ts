@@ -113,6 +113,8 @@ export interface CommandContext {
     text: string,
     mayReplace: boolean,
   ) => Promise<readonly Problem[]>;
+  /** Like `createFile`, but only the user may read the file, and Git ignores its whole folder. */
+  readonly createPrivateFile: CommandContext["createFile"];
   /** Reads the answer to a prompt; `undefined` if none comes. Set only in a terminal. */
   readonly ask?: ((prompt: string) => Promise<string | undefined>) | undefined;
   /** Creates a folder that is removed when the process exits. */

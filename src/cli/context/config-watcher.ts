@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import pLimit from "p-limit";
 import { refuseOpenPage } from "../../core/config/access/open-page.ts";
-import type { Parsed } from "../../core/model/base/problem.ts";
 import { describeValidationError } from "../../core/report/messages/errors.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
 import { type LoadedConfig, parseConfigFile } from "./config.ts";
+import { type ConfigFiles, readConfigFiles } from "./config-files.ts";
 
 const CONFIG_REJECTED = "the changed configuration was rejected, the previous one stays active";
 
-type Context = Pick<CommandContext, "log" | "readConfig">;
+type Context = Pick<CommandContext, "log" | "readConfig" | "watchConfig">;
 
 /** Holds the newest valid configuration. An invalid file is rejected, and the old one stays active. */
 export class ConfigWatcher {
@@ -20,10 +20,12 @@ export class ConfigWatcher {
   readonly #queue = pLimit(1);
   #current: LoadedConfig;
   /**
-   * The last content of the file. Unchanged content is not parsed again, because the file is read
+   * The last content of the files. Unchanged content is not parsed again, because they are read
    * before every prune.
    */
-  #lastFile: Parsed<string | undefined> | undefined;
+  #lastFiles: ConfigFiles | undefined;
+  /** The function that stops watching each file, by path. */
+  readonly #watches = new Map<string, () => void>();
   /** The errors of the last read as text, or empty if the file was valid. */
   #lastRejection = "";
 
@@ -42,13 +44,34 @@ export class ConfigWatcher {
     return this.#lastRejection !== "";
   }
 
+  /** Reloads whenever the file or its `withheldValuesFile` changes. @returns a function that stops that. */
+  watch(): () => void {
+    this.#watch([this.#options.config]);
+    return () => this.#watch([]);
+  }
+
+  #watch(paths: readonly string[]): void {
+    for (const [path, stop] of this.#watches) {
+      if (paths.includes(path)) continue;
+      stop();
+      this.#watches.delete(path);
+    }
+    for (const path of paths) {
+      if (this.#watches.has(path)) continue;
+      this.#watches.set(
+        path,
+        this.#context.watchConfig(path, async () => this.reload()),
+      );
+    }
+  }
+
   /** Reads the file again. Calls run one at a time. @returns whether the file is valid. */
   async reload(): Promise<boolean> {
     return this.#queue(async () => {
       const [previous, wasRejected] = [this.#current, this.isRejected];
       const rejection = await this.#read().catch((error: unknown) => {
         // An unreadable file must not stop the agent.
-        this.#lastFile = undefined;
+        this.#lastFiles = undefined;
         return error instanceof Error ? error.message : String(error);
       });
       if (rejection !== "" && rejection !== this.#lastRejection) {
@@ -62,12 +85,14 @@ export class ConfigWatcher {
 
   /** @returns the errors as text, which is empty for a valid file. */
   async #read(): Promise<string> {
-    const { log, readConfig } = this.#context;
-    const file = await readConfig(this.#options.config);
-    if (isDeepStrictEqual(file, this.#lastFile)) return this.#lastRejection;
-    this.#lastFile = file;
+    const { log } = this.#context;
+    const { config } = this.#options;
+    const files = await readConfigFiles(config, this.#context, this.#lastFiles);
+    if (isDeepStrictEqual(files, this.#lastFiles)) return this.#lastRejection;
+    this.#lastFiles = files;
+    if (this.#watches.size > 0) this.#watch([config, files.withheld?.path ?? config]);
     const warnings: string[] = [];
-    const result = parseConfigFile(file, this.#options, {
+    const result = parseConfigFile(files, this.#options, {
       log: { ...log, warn: (warning) => void warnings.push(warning) },
     });
     const problems = result.ok

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
 import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
+import { parseConfigWith } from "../../core/config/withheld/parser.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
 import { listText } from "../../core/model/base/text.ts";
@@ -12,6 +13,7 @@ import { NOTICE } from "../../ports/log-port.ts";
 import { type CommandOptions, ON_CALL_COMMANDS, type PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "./command-context.ts";
+import { type ConfigFiles, readConfigFiles } from "./config-files.ts";
 import { loadInstalledConfig } from "./installed-agent.ts";
 
 export interface LoadedConfig {
@@ -51,12 +53,12 @@ export async function loadConfig(
   context: Pick<CommandContext, "readConfig" | "log" | "inspect" | "disconnect">,
 ): Promise<Parsed<LoadedConfig>> {
   if (options.agent !== undefined) return loadInstalled(options, context);
-  const fileResult = await context.readConfig(options.config);
+  const files = await readConfigFiles(options.config, context);
   const mayUseInstalledAgent =
     ON_CALL_COMMANDS.includes(options.name ?? "") && !options.needsConfigFile;
-  return mayUseInstalledAgent && fileResult.ok && fileResult.value === undefined
+  return mayUseInstalledAgent && files.text.ok && files.text.value === undefined
     ? loadInstalled(options, context)
-    : parseConfigFile(fileResult, options, context);
+    : parseConfigFile(files, options, context);
 }
 
 /** @throws {ClusterError} */
@@ -75,7 +77,7 @@ async function loadInstalled(
 }
 
 export function parseConfigFile(
-  fileResult: Parsed<string | undefined>,
+  { text: fileResult, withheld }: ConfigFiles,
   options: CommandOptions & { readonly isConfigOptional?: boolean },
   context: Pick<CommandContext, "log">,
 ): Parsed<LoadedConfig> {
@@ -84,7 +86,7 @@ export function parseConfigFile(
   if (isDefault && options.isConfigOptional !== true) {
     return { ok: false, problems: [configFileError(options.config, explainMissing("file"))] };
   }
-  const parsed = parseConfig(fileResult.value ?? DEFAULT_CONFIG_TEXT, options.config);
+  const parsed = parseConfigWith(withheld, fileResult.value ?? DEFAULT_CONFIG_TEXT, options.config);
   if (!parsed.ok) return parsed;
   const { warnings } = parsed.value;
   const namesCluster = (options.context ?? options.kubeconfig) !== undefined;

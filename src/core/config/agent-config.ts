@@ -101,6 +101,8 @@ interface NormalisedStackKeys {
   readonly hasOnlyRoots?: true;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
+  /** The texts of `withheldValuesFile` that may reach the stack or those below it. Never show them. */
+  readonly withheldTexts?: readonly string[];
   /** `cluster.name`. Set if the stack reads Argo CD Applications, to match `destination.name`. */
   readonly clusterName?: string;
   /** `cluster.argocd`. Set for a parent and the stacks below it. */

@@ -4,7 +4,7 @@ import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import type { StackPorts } from "../../../src/agent/runtime/setup.ts";
 import { Trigger } from "../../../src/agent/runtime/trigger.ts";
 import type { StackConfig } from "../../../src/core/config/agent-config.ts";
-import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
+import { parseConfigWith } from "../../../src/core/config/withheld/parser.ts";
 import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
@@ -20,7 +20,11 @@ import { openFakeStack } from "./fake-stack.ts";
 /** Stacks by name. `repository` names the fake repository that a stack reads, by default the stack's name. */
 export type Stacks = Readonly<Record<string, JsonObject & { readonly repository?: string }>>;
 
-function parseStacks(stacks: Stacks, cluster: JsonObject = {}): readonly StackConfig[] {
+function parseStacks(
+  stacks: Stacks,
+  cluster: JsonObject = {},
+  withheld: JsonObject = {},
+): readonly StackConfig[] {
   const config = {
     cluster: { name: "demo", connect: "kubeconfig", ...cluster },
     agent: { namespace: "agents" },
@@ -31,7 +35,11 @@ function parseStacks(stacks: Stacks, cluster: JsonObject = {}): readonly StackCo
       ...settings,
     })),
   };
-  const parsed = parseConfig(JSON.stringify(config), "agent.config.yaml");
+  const file = {
+    path: "values.json",
+    text: { ok: true, value: JSON.stringify(withheld) },
+  } as const;
+  const parsed = parseConfigWith(file, JSON.stringify(config), "agent.config.yaml");
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   return parsed.value.config.stacks;
 }
@@ -64,6 +72,8 @@ export function runFakeManager(
     onOpen?: (name: string) => void | Promise<void>;
     /** More keys of the configuration's `cluster` section. */
     cluster?: JsonObject;
+    /** The content of the configuration's `withheldValuesFile`. */
+    withheld?: JsonObject;
     onRefresh?: () => void;
     onStatus?: (status: StackStatus) => void;
     /** Without it, an internal error in a stack stops all stacks, and `run` rejects. */
@@ -143,7 +153,7 @@ export function runFakeManager(
 
   /** Sets the configured stacks. With `selected`, only the stacks with those names run. */
   function declare(stacks: Stacks, selected?: readonly string[]): void {
-    const configs = parseStacks(stacks, hooks.cluster);
+    const configs = parseStacks(stacks, hooks.cluster, hooks.withheld);
     manager.setStacks(
       configs,
       configs.filter(({ name }) => selected?.includes(name) ?? true),

@@ -1,9 +1,10 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { watchConfigFile } from "../../../src/adapters/files/config-file.ts";
+import { CONFIG_FILES, watchConfigFile } from "../../../src/adapters/files/config-file.ts";
+import { git } from "../../support/git/git-repository.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
 const POLL_MS = 5;
@@ -78,4 +79,17 @@ test("retries a missing file, and loads it once it exists", async () => {
   await writeFile(path, "1");
   await eventually("the file is loaded", () => texts.includes("1"));
   expect(texts.slice(0, 2)).toEqual([undefined, undefined]);
+});
+
+test("a private file is readable only by its user, is ignored by Git, and is replaced only on request", async () => {
+  const checkout = await mkdtemp(join(folder, "checkout-"));
+  await git(checkout, ["init", "--quiet"]);
+  const path = join(checkout, "private/values.json");
+  expect(await CONFIG_FILES.createPrivateFile(path, "1", false)).toEqual([]);
+  expect(await git(checkout, ["status", "--porcelain"])).toBe("");
+  expect(await CONFIG_FILES.createPrivateFile(path, "2", false)).toHaveLength(1);
+  await chmod(path, 0o644);
+  await CONFIG_FILES.createPrivateFile(path, "3", true);
+  expect(await readFile(path, "utf8")).toBe("3");
+  expect((await stat(path)).mode & 0o777).toBe(0o600);
 });

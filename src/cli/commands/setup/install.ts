@@ -11,12 +11,15 @@ import {
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
+import type { WithheldFile } from "../../../core/config/withheld/references.ts";
+import { base64Of } from "../../../core/model/base/encoding.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
+import { readConfigFiles } from "../../context/config-files.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
@@ -42,7 +45,10 @@ export async function printInstall(
   if (!givenIngress.ok) return showValidationErrors(command, givenIngress.problems, commandContext);
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
-  const configFileResult = await commandContext.readConfig(command.config);
+  const { text: configFileResult, withheld } = await readConfigFiles(
+    command.config,
+    commandContext,
+  );
   if (!configFileResult.ok) {
     return showValidationErrors(command, configFileResult.problems, commandContext);
   }
@@ -95,7 +101,7 @@ export async function printInstall(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),
-    ...(await describeCredentials(installation, command, inspector.cluster)),
+    ...(await describeCredentials(installation, command, inspector.cluster, withheld)),
   ];
   commandContext.stderr.write(
     paintLines(
@@ -125,13 +131,14 @@ function render(
 }
 
 /**
- * Instructions for creating the credentials Secret, unless it is known to have every key. The
- * printed manifests never hold a credential.
+ * Instructions for creating the credentials Secret, unless it is known to have every key and the
+ * current withheld values. The printed manifests never hold a credential.
  */
 async function describeCredentials(
   installation: Installation,
   command: InstallCommand,
   cluster: ClusterPort,
+  withheld: WithheldFile | undefined,
 ): Promise<readonly string[]> {
   const { credentials, namespace } = installation;
   if (credentials.length === 0) return [];
@@ -146,7 +153,9 @@ async function describeCredentials(
       ({ key }) =>
         `The key ${key} of the Secret ${name} is empty: fill it, or remove the setting that names it.`,
     );
-  if (credentials.every(({ key }) => data?.[key] !== undefined)) return emptyKeyNotes;
+  const values = withheld?.text.ok ? withheld.text.value : undefined;
+  const hasValues = values === undefined || Object.values(data ?? {}).includes(base64Of(values));
+  if (hasValues && credentials.every(({ key }) => data?.[key] !== undefined)) return emptyKeyNotes;
   const fromFlags = credentials.map(({ kind, key, from }) =>
     kind === "env"
       ? `--from-literal=${key}="$${from}"`

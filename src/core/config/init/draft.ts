@@ -37,6 +37,7 @@ export function deriveStackName(url: string, path: string): string {
 const COMMENTS: readonly (readonly [RegExp, string])[] = [
   [/^ {2}name: .*/m, "used in the names of report branches"],
   [/^ {2}connect: .*/m, "lockstep install changes this to in-cluster for the pod"],
+  [/^withheldValuesFile: .*/m, "may hold secrets, so it stays out of Git"],
   [/^ {6}path: .*/m, "manifests, a kustomization or a Helm chart"],
   [/^ {6}credentials:$/m, "these hosts get the pod's cloud identity, so check that they are yours"],
   [/(?<=^stacks:$[\s\S]*)^ {4}namespace: .*/m, "for objects that specify none"],
@@ -47,7 +48,11 @@ const COMMENTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The text of a configuration file. */
-export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]): string {
+export function renderDraft(
+  cluster: ClusterDraft,
+  stacks: readonly StackDraft[],
+  withheldValuesFile?: string,
+): string {
   // Cloud providers put the cluster's name at the end of a long context name.
   const name =
     dnsLabelOf(cluster.context?.split(/[/_@]/).at(-1) ?? "", NAME_LENGTH_MAX) || "default";
@@ -61,7 +66,10 @@ export function renderDraft(cluster: ClusterDraft, stacks: readonly StackDraft[]
   });
   const text = [
     "# Test this file with lockstep check. lockstep explain stacks lists the keys of a stack.\n",
-    stringifyConfig({ cluster: { name, connect: "kubeconfig", ...cluster } }, yamlOptions),
+    stringifyConfig(
+      { cluster: { name, connect: "kubeconfig", ...cluster }, withheldValuesFile },
+      yamlOptions,
+    ),
     "stacks:\n",
     ...entries,
   ].join("");

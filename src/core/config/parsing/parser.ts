@@ -26,7 +26,7 @@ import { warnAboutSlowRegexes } from "./regexes.ts";
 const TEST_TIMEOUT_MS = 300_000;
 
 /** A valid configuration and its warnings. */
-interface ParsedConfig {
+export interface ParsedConfig {
   readonly config: AgentConfig;
   readonly warnings: readonly Warning[];
 }
@@ -44,21 +44,25 @@ export function parseConfig(
   stackPrefix?: string,
 ): Parsed<ParsedConfig> {
   const yaml = parseLocatedYaml(text, file);
-  if (!yaml.ok) return yaml;
-  const input = configFileSchema.safeParse(yaml.value.json);
+  return yaml.ok ? validateConfig(yaml.value, stackPrefix) : yaml;
+}
+
+/** The part of `parseConfig` that follows the YAML parser. */
+export function validateConfig(yaml: LocatedYaml, stackPrefix?: string): Parsed<ParsedConfig> {
+  const input = configFileSchema.safeParse(yaml.json);
   const issues = input.success ? [] : input.error.issues;
   const problems = [
-    ...issues.flatMap((issue) => describeIssue(issue, yaml.value, stackPrefix)),
-    ...findConflicts(yaml.value, stackPrefix),
-    ...findLooseIdentities(yaml.value, stackPrefix),
+    ...issues.flatMap((issue) => describeIssue(issue, yaml, stackPrefix)),
+    ...findConflicts(yaml, stackPrefix),
+    ...findLooseIdentities(yaml, stackPrefix),
   ].toSorted(compareLocations);
   if (!input.success || problems.length > 0) return { ok: false, problems };
   const warnings = [
-    ...warnAboutAlias(input.data, yaml.value),
-    ...warnAboutImportedCharts(input.data, yaml.value),
-    ...warnAboutSlowRegexes(input.data.stacks, yaml.value),
+    ...warnAboutAlias(input.data, yaml),
+    ...warnAboutImportedCharts(input.data, yaml),
+    ...warnAboutSlowRegexes(input.data.stacks, yaml),
   ];
-  return { ok: true, value: { config: normalise(input.data, yaml.value), warnings } };
+  return { ok: true, value: { config: normalise(input.data, yaml), warnings } };
 }
 
 /** Warns about `prune.protected`, an alias of `allowKinds` whose name suggests the opposite. */

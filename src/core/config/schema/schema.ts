@@ -485,6 +485,9 @@ const stack = section({
 export const configFileSchema = section({
   cluster: clusterConfig,
   agent: agentConfig.prefault({}),
+  withheldValuesFile: optionalString.describe(
+    "JSON file with the value for each `withheld(<name>)`. `init` writes it.",
+  ),
   stacks: z.array(stack).refine((stacks) => stacks.length > 0, {
     message: "is empty",
     params: { expected: "at least one stack" },

@@ -39,7 +39,7 @@ function clusterSecret(name: string, server: string, labels: JsonObject = {}): J
     name,
     namespace: "argocd",
     labels: { "argocd.argoproj.io/secret-type": "cluster", ...labels },
-    annotations: { "kubectl.kubernetes.io/last-applied-configuration": "hunter2", zone: "a" },
+    annotations: { "kubectl.kubernetes.io/last-applied-configuration": "hunter2", zone: "1" },
   };
   const data = { name: btoa(name), server: btoa(server), config: btoa("hunter2") };
   return { apiVersion: "v1", kind: "Secret", metadata, data };
@@ -140,7 +140,7 @@ test("without a terminal, init prints a command for each of a hub's clusters, an
   expect(roots).toEqual(["all"]);
   expect(config.cluster).toMatchObject({
     labels: { env: "prod" },
-    annotations: { zone: "a" },
+    annotations: { zone: "1" },
     argocd: { name: "east", servers: [EAST], settings: { globalProjects, installationID: "hub" } },
   });
   expect(text).not.toMatch(new RegExp(`hunter2|${btoa("hunter2")}`));

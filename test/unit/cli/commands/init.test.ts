@@ -63,7 +63,7 @@ async function init(
 }
 
 test("init takes the branch, namespace and values of the live root Application", async () => {
-  const helm = { valuesObject: { tier: "gold" }, parameters: [{ name: "ref", value: "stable" }] };
+  const helm = { valuesObject: { tier: "prod" }, parameters: [{ name: "ref", value: "v2" }] };
   const live = [
     rootApplication({ targetRevision: "stable", helm }),
     rootApplication({ path: "other" }, "other"),

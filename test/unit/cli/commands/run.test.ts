@@ -151,9 +151,13 @@ test("a page cannot be public and have a login", async () => {
 test("a running agent keeps its login if an edit removes it from a page that others can reach", async () => {
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const [options, page] = [{ config: "agent.config.yaml" }, "0.0.0.0:8080"];
-  const initial = parseConfigFile({ ok: true, value: configWith({ page, auth: {} }) }, options, {
-    log,
-  }).value;
+  const initial = parseConfigFile(
+    { text: { ok: true, value: configWith({ page, auth: {} }) } },
+    options,
+    {
+      log,
+    },
+  ).value;
   const watcher = new ConfigWatcher(options, initial, {
     log,
     readConfig: async () => ({ ok: true, value: configWith({ page }) }),

@@ -69,7 +69,7 @@ test("the configuration watcher reports that a file is rejected, and then that i
 stacks: [{ name: shop, source: { url: "https://git.example/team/shop" } }]`;
   const log = { debug() {}, info() {}, warn() {}, error() {} };
   const [options, file] = [{ config: "lockstep.yaml" }, { ok: true, value: valid }];
-  const initial = parseConfigFile(file, options, { log }).value;
+  const initial = parseConfigFile({ text: file }, options, { log }).value;
   const watcher = new ConfigWatcher(options, initial, {
     log,
     readConfig: async () => ({ ...file }),

@@ -1,6 +1,4 @@
 import { resolve } from "node:path";
-import { renderDraft } from "../../../../core/config/init/draft.ts";
-import { parseConfig } from "../../../../core/config/parsing/parser.ts";
 import { withoutUnset } from "../../../../core/config/values/settings.ts";
 import type { Parsed, Problem } from "../../../../core/model/base/problem.ts";
 import { shellQuote } from "../../../../core/model/base/shell-quote.ts";
@@ -15,6 +13,7 @@ import { type Line, paintLines } from "../../../terminal/line.ts";
 import { mergeProblems } from "../../validate/summary.ts";
 import type { Draft } from "./drafting/draft.ts";
 import { validationLines } from "./drafting/draft-validation.ts";
+import { createFiles, type DraftFiles, findFileProblems, renderFiles } from "./drafting/files.ts";
 import {
   askQuestion,
   formatCommand,
@@ -49,20 +48,21 @@ export async function initConfig(given: InitCommand, fullContext: CommandContext
     return stop(command, problem, listCommands(open, command), context);
   }
   const { stacks, cluster = command.cluster } = draft.value;
-  const text = renderDraft(
+  const files = renderFiles(
+    command.config,
     {
       context: draft.value.context,
       kubeconfig: command.kubeconfig && resolve(command.kubeconfig),
       ...cluster,
       ...withoutUnset({ argocd: { ...objectAt(cluster, "argocd"), ...stacks[0]?.argocd } }),
     },
-    stacks,
+    draft.value,
   );
   const problems = command.isDryRun
     ? []
-    : await createValidFile(command, text, draft.value, context);
+    : await createValidFile(command, files, draft.value, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  showDraft(command, draft.value, text, context);
+  showDraft(command, draft.value, files, context);
   return EXIT_CODES.success;
 }
 
@@ -107,7 +107,7 @@ function commandLines(heading: string, commands: readonly string[]): readonly Li
 function showDraft(
   command: InitCommand,
   { stacks, unmapped, validation, roots = [], questions = [] }: Draft,
-  text: string,
+  { text, withheld }: DraftFiles,
   context: CommandContext,
 ): void {
   const { config: file, isDryRun } = command;
@@ -117,7 +117,12 @@ function showDraft(
     const { applications } = validation ?? {};
     const next = open.flatMap((each) => listCommands(each, again));
     const document = { file, dryRun: isDryRun, config: text, unmapped, applications };
-    context.stdout(renderJson({ ...document, ...withoutUnset({ roots, next }) }));
+    context.stdout(
+      renderJson({
+        ...document,
+        ...withoutUnset({ roots, next, withheldValuesFile: withheld?.path }),
+      }),
+    );
     return;
   }
   // `unmapped` lists the Flux or Argo CD objects and settings that could not be converted.
@@ -134,6 +139,7 @@ function showDraft(
             `copied to children.roots, because no root declares them: ${listText(roots, ROOTS_MAX)}`,
           ],
         ]),
+    ...(withheld === undefined ? [] : [[describeWithheld(withheld.path, isDryRun)]]),
     ...open.flatMap((each) =>
       commandLines(`${each.text} Unless it is ${each.fallback}, run:`, listCommands(each, again)),
     ),
@@ -143,6 +149,12 @@ function showDraft(
     isDryRun ? text : paintLines([...summaryLines(command, stacks.length), ...findings], palette),
   );
   if (isDryRun) stderr.write(paintLines(findings, stderr.palette));
+}
+
+function describeWithheld(path: string, isDryRun: boolean): string {
+  return isDryRun
+    ? `values that may be secret are withheld; without --dry-run, init writes them to ${path}`
+    : `values that may be secret are in ${path}, which Git ignores; install says how to put it into the agent's Secret`;
 }
 
 function summaryLines(
@@ -167,16 +179,17 @@ function summaryLines(
  * application, and a variable of the cluster is unknown only here.
  */
 async function createValidFile(
-  { config: file, mayReplace }: InitCommand,
-  text: string,
+  command: InitCommand,
+  files: DraftFiles,
   { validation }: Draft,
-  { createFile, log }: CommandContext,
+  context: CommandContext,
 ): Promise<readonly Problem[]> {
-  const parsed = parseConfig(text, file);
-  const problems = parsed.ok
-    ? (validation?.topLevelProblems ?? []).filter(({ needsCluster }) => !needsCluster)
-    : parsed.problems;
-  if (problems.length === 0) return createFile(file, text, mayReplace);
-  log.warn(NOT_WRITTEN);
+  const ofFiles = findFileProblems(command.config, files);
+  const problems =
+    ofFiles.length === 0
+      ? (validation?.topLevelProblems ?? []).filter(({ needsCluster }) => !needsCluster)
+      : ofFiles;
+  if (problems.length === 0) return createFiles(command, files, context);
+  context.log.warn(NOT_WRITTEN);
   return mergeProblems(problems);
 }

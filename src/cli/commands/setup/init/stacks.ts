@@ -36,7 +36,7 @@ async function draftFromSource(
   const problems = command.childFolders.flatMap(findPatternProblems);
   if (problems.length > 0) return { ok: false, problems };
   const { from: tool } = command;
-  const adHocStack: Parsed<AdHocStack & Partial<StackDraft> & Pick<Draft, "roots">> =
+  const adHocStack: Parsed<AdHocStack & Partial<StackDraft> & Pick<Draft, "originals" | "roots">> =
     await (tool === undefined
       ? resolveAdHocStack({ ...command, kubeconfigUse: "optional" }, "committed", commandContext)
       : draftFluxStack({ ...command, tool }, commandContext));
@@ -50,10 +50,13 @@ async function draftFromSource(
     tool === undefined
       ? withoutUnset({ ...draft.settings, mode: "enforce", children })
       : { ...draft.settings, mode: "observe" };
-  const [{ context, roots = [] }, stacks] = [adHocStack.value, [{ ...draft, settings }]];
+  const [{ context, originals = [], roots = [] }, stacks] = [
+    adHocStack.value,
+    [{ ...draft, settings }],
+  ];
   return {
     ok: true,
-    value: { context, stacks, roots, unmapped: [], validation: validated?.value },
+    value: { context, stacks, originals, roots, unmapped: [], validation: validated?.value },
   };
 }
 

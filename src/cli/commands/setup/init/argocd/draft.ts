@@ -29,6 +29,7 @@ import type { SurveyOptions } from "../../../../context/children/survey.ts";
 import type { CommandContext } from "../../../../context/command-context.ts";
 import { type Draft, toStackDraft } from "../drafting/draft.ts";
 import { validateDraft } from "../drafting/draft-validation.ts";
+import { readOriginals } from "../drafting/originals.ts";
 import type { InitCommand, Question } from "../drafting/questions.ts";
 import { finishToolStack, resolveFolder, resolveRevision } from "../drafting/tool-stack.ts";
 import {
@@ -274,7 +275,11 @@ async function draftRendered(
     command.roots.length === 0 && askForRoots(roots),
   ].flatMap((each) => each || []);
   const stacks = [{ ...rest, settings: withRootsLast(settings) }];
-  return { ok: true, value: { ...empty, stacks, roots, questions, validation: validation.value } };
+  const originals = await readOriginals(stack, survey.value, context);
+  return {
+    ok: true,
+    value: { ...empty, stacks, originals, roots, questions, validation: validation.value },
+  };
 }
 
 function askForRoots(roots: readonly string[]): Question | undefined {

@@ -3,6 +3,7 @@ import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
 import type { StackDraft } from "../../../../../core/config/init/draft.ts";
 import type { ImportResult } from "../../../../../core/config/init/import.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
+import type { Manifest } from "../../../../../core/manifests/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../core/model/object/json.ts";
 import type { SourceArgument } from "../../../../../ports/source-locator.ts";
 import type { AdHocStack } from "../../../../context/ad-hoc-stack.ts";
@@ -16,6 +17,8 @@ export interface Draft extends ImportResult {
   readonly cluster?: JsonObject;
   /** The entries of `children.roots`, as `Kind/namespace/name`. */
   readonly roots?: readonly string[];
+  /** The manifests in Git of what the stack has copies of. */
+  readonly originals?: readonly Manifest[];
   readonly questions?: readonly Question[];
   /** Set for a repository of Flux or Argo CD. */
   readonly validation?: Validation | undefined;

@@ -38,6 +38,7 @@ import {
 import type { CommandContext } from "../../../../context/command-context.ts";
 import type { Draft } from "./draft.ts";
 import { type LenientSurvey, surveyLeniently, withWarningsTo } from "./lenient-survey.ts";
+import { readOriginals } from "./originals.ts";
 
 const NAMES_MAX = 10;
 
@@ -52,7 +53,7 @@ type Options = CommandOptions & { readonly source: SourceArgument; readonly tool
 export async function draftFluxStack(
   options: Options,
   context: CommandContext,
-): Promise<Parsed<AdHocStack & StackDraft & Pick<Draft, "roots">>> {
+): Promise<Parsed<AdHocStack & StackDraft & Pick<Draft, "originals" | "roots">>> {
   const { root, live = [] } = await readLiveRoot(options, context);
   const resolved = await resolveFolder(root, options, context);
   if (!resolved.ok) return resolved;
@@ -72,7 +73,8 @@ export async function draftFluxStack(
     );
   }
   const stack = finishToolStack(resolved.value, { ...survey.value, notes }, options, context);
-  return { ok: true, value: { ...stack, roots: areCopied ? entries : [] } };
+  const originals = await readOriginals(stack, survey.value, context);
+  return { ok: true, value: { ...stack, originals, roots: areCopied ? entries : [] } };
 }
 
 /** The live objects that no folder of the stack declares. One that was applied by hand may be in Git too. */
