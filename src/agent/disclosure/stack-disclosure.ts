@@ -92,7 +92,7 @@ export class StackDisclosure {
 }
 
 function createRule(
-  { cache, setup }: Deps,
+  { cache, setup, source }: Deps,
   manifests: readonly Manifest[],
   inputs: InputOptions,
   showsAll: boolean,
@@ -101,7 +101,7 @@ function createRule(
     showsAll,
     safeNames: setup.config.reports.safeNames ?? [],
     manifests,
-    listLiveInputs: () => listLiveInputs(setup.config, inputs),
+    listLiveInputs: () => [...listLiveInputs(setup.config, inputs), ...source.inputs.secretStrings],
     typedFieldsOf: (id) => cache.rollouts?.get(objectKey(id))?.facts.typedFields,
   });
 }

@@ -49,7 +49,8 @@ export async function readHeldDiffs(
       const hasGenerated = [applied, manifest].some((each) => each.rendering?.generated?.length);
       const isSensitive = hasGenerated || isAnyDigestSensitive(digest, manifest.digest);
       const change = { applied: applied.body, wanted: manifest.body, live, isSensitive };
-      diffs.set(key, diffManifests(manifest.id, { ...change, generated: [], step: undefined }));
+      const diff = diffManifests(manifest.id, { ...change, generated: [], step: undefined });
+      diffs.set(key, diff && source.inputs.secrets.maskMessages(diff));
     }
   }
   return diffs;

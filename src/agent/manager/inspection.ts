@@ -110,7 +110,8 @@ function readManifests(
   const inGit = JSON.stringify(wanted);
   function maskPasted(text: string): string {
     const isFromGit = inGit.includes(JSON.stringify(text).slice(1, -1));
-    return isFromGit ? text : source.inputs.secrets.maskValue(text);
+    // A manifest that is not sensitive may still have a value of `withheldValuesFile`.
+    return isFromGit ? source.inputs.secrets.mask(text) : source.inputs.secrets.maskValue(text);
   }
   function mask(object: JsonObject): JsonObject {
     const fromGit = { rule: disclosure.rule, before: undefined, after: wanted };

@@ -127,7 +127,8 @@ async function describePreview(
     return { ...status, revision: "", objects: [], drift: [], orphans: [], cycles: [] };
   }
   const values = { rule: stack.disclosure.rule, secrets: stack.source.inputs.secrets };
-  return hasDiffs ? addDiffs(status, planned, stack.setup, values) : status;
+  if (!hasDiffs) return status;
+  return values.secrets.maskMessages(await addDiffs(status, planned, stack.setup, values));
 }
 
 const PREVIEW_PASSES_MAX = 3;

@@ -59,13 +59,19 @@ export interface LastRevision {
 }
 
 export async function readLastRevision(
-  { parts }: RevisionEntry,
+  entry: RevisionEntry,
   manifests: readonly Manifest[],
   readPart: (id: string) => Promise<string>,
 ): Promise<LastRevision> {
-  const { deleteHooks = [] } = decodeDetails(await readPart(parts.details)).desired;
-  const { secrets } = parseAuthentic<Pick<LastRevision, "secrets">>(await readPart(parts.inputs));
-  return { manifests, deleteHooks, secrets };
+  const { deleteHooks = [] } = decodeDetails(await readPart(entry.parts.details)).desired;
+  return { manifests, deleteHooks, secrets: await readStoredSecrets(entry, readPart) };
+}
+
+export async function readStoredSecrets(
+  { parts }: RevisionEntry,
+  readPart: (id: string) => Promise<string>,
+): Promise<readonly string[]> {
+  return parseAuthentic<Pick<LastRevision, "secrets">>(await readPart(parts.inputs)).secrets;
 }
 
 /** Digests the secret objects again if the stack's digest key has changed since they were stored. */

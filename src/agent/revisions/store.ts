@@ -13,6 +13,7 @@ import {
   type LastRevision,
   type RestoreOptions,
   readLastRevision,
+  readStoredSecrets,
   restoreRevision,
   type StoredRevision,
 } from "./restoration.ts";
@@ -133,6 +134,20 @@ export class RevisionStore<Inputs> {
       if (manifests === undefined) return undefined;
       return archive.read(entry, async (readPart) => readLastRevision(entry, manifests, readPart));
     });
+  }
+
+  /** The values that were masked when the stored revisions were rendered. */
+  async readSecrets(): Promise<readonly string[]> {
+    const secrets: string[] = [];
+    await this.#withArchive(async (archive) => {
+      for (const entry of archive.entries.filter(({ inputsId }) => inputsId !== PARTIAL)) {
+        const found = await archive.read(entry, async (readPart) =>
+          readStoredSecrets(entry, readPart),
+        );
+        secrets.push(...(found ?? []));
+      }
+    });
+    return secrets;
   }
 
   /** The encoded generated values that were stored with the newest revision. */

@@ -49,6 +49,8 @@ export interface CheckOutOptions extends ContentOptions, BuildOptions {
   readonly digests?: ((needsKey: boolean) => Promise<Digests>) | undefined;
   /** Receives the secret values that went into the manifests. */
   readonly onSecrets?: (secrets: readonly string[]) => void;
+  /** Masked like `secrets`, but they mark no manifest, so that its digest is the same as with the values inline. */
+  readonly withheld?: readonly string[];
   /** The errors in a child stack's declaration, which make every commit invalid. */
   readonly declarationProblems?: readonly Problem[] | undefined;
   /** The health rules, whose CEL expressions and Lua scripts are validated here. */
@@ -232,11 +234,13 @@ function declaresChildrenIn(path: string, { children }: ParsedContent): boolean 
 function secretsOf(
   content: ParsedContent,
   variables: Variables | undefined,
-  { secrets: fromSettings = [] }: CheckOutOptions,
+  { secrets: fromSettings = [], withheld = [] }: CheckOutOptions,
 ): readonly string[] {
   const fromVariables =
     variables?.secretNames.flatMap((name) => variables.values[name] ?? []) ?? [];
-  const secrets = [...new Set([...content.decryptedValues, ...fromVariables, ...fromSettings])];
+  const secrets = [
+    ...new Set([...content.decryptedValues, ...fromVariables, ...fromSettings, ...withheld]),
+  ];
   return secrets.length === 0 ? secrets : withoutKindsAndNames(secrets, content.objects.flat());
 }
 

@@ -12,7 +12,7 @@ import type { EarlierDigests } from "./earlier-digests.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 interface Deps {
-  readonly store: Pick<RevisionStore<unknown>, "findManifests">;
+  readonly store: Pick<RevisionStore<unknown>, "findManifests" | "readSecrets">;
   readonly inputs: Pick<StackInputs, "activeOptions" | "readHistory">;
   readonly earlierDigests: Pick<EarlierDigests, "findInputs">;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
@@ -44,7 +44,13 @@ export class EarlierManifests {
     beforeRender?: () => Promise<unknown>,
   ): Promise<ReadonlyMap<ObjectKey, EarlierManifest>> {
     const stored = await this.#deps.store.findManifests(commit, wanted);
-    this.#deps.inputs.activeOptions.onSecrets?.([...stored.values()].flatMap(secretsOf));
+    // No manifest says which withheld values it has, and the file may have other ones by now.
+    const mayHaveWithheld = stored.size > 0 && this.#setup.config.withheldTexts !== undefined;
+    const withheld = mayHaveWithheld ? await this.#deps.store.readSecrets() : [];
+    this.#deps.inputs.activeOptions.onSecrets?.([
+      ...withheld,
+      ...[...stored.values()].flatMap(secretsOf),
+    ]);
     const missing = new Map([...wanted].filter(([key]) => !stored.has(key)));
     if (missing.size === 0) return stored;
     await beforeRender?.();

@@ -1,6 +1,8 @@
 import type { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { findWithheldInputs } from "../../core/config/withheld-texts.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
+import { holdsSecret } from "../../core/manifests/inputs/secret-fields.ts";
 import type { Manifest, ScopeOf } from "../../core/manifests/manifest.ts";
 import { finish } from "../../core/manifests/yaml/steps.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
@@ -127,6 +129,7 @@ function optionsOf(
     ...dependencies,
     helm: config.helm,
     secrets: config.parent?.secrets,
+    withheld: findWithheldInputs(config),
     health: config.health,
     isDeferrable: purpose.kind !== "live",
     declarationProblems: config.parent?.invalid?.problems,
@@ -142,7 +145,22 @@ function optionsOf(
   }
   return purpose.kind === "trial"
     ? { ...options, release: withCopiedLookups(purpose.running?.release) }
-    : withPlaceholders({ ...options, release: purpose.release }, purpose.digest);
+    : withPlaceholders({ ...withheldAsSecrets(options), release: purpose.release }, purpose.digest);
+}
+
+/** Nothing of an unmerged pull request is applied, so its digests may differ. */
+function withheldAsSecrets({ withheld = [], ...options }: CheckOutOptions): CheckOutOptions {
+  const { secrets = [], variables } = options;
+  if (withheld.length === 0) return options;
+  const marked = { ...options, secrets: [...secrets, ...withheld] };
+  if (variables?.ok !== true || variables.value === undefined) return marked;
+  const { values, secretNames: known } = variables.value;
+  const secretNames = Object.entries(values).flatMap(([name, value]) =>
+    known.includes(name) || withheld.some((each) => holdsSecret(value, each.replaceAll("\n", "")))
+      ? name
+      : [],
+  );
+  return { ...marked, variables: { ok: true, value: { ...variables.value, secretNames } } };
 }
 
 /** A trial's new `lookup` calls must not become inputs of the running revision. */

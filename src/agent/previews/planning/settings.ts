@@ -104,6 +104,14 @@ export function withoutSecrets(stack: StackConfig): unknown {
 }
 
 /** Whether a stack's settings, or the values that it reads, may hold secrets. */
-export function mayHaveSecretSettings({ parent, helm, resourceSet }: StackConfig): boolean {
-  return (parent?.secrets ?? parent?.dataObjects ?? helm.valuesFrom ?? resourceSet) !== undefined;
+export function mayHaveSecretSettings({
+  parent,
+  helm,
+  resourceSet,
+  withheldTexts,
+}: StackConfig): boolean {
+  return (
+    (parent?.secrets ?? parent?.dataObjects ?? helm.valuesFrom ?? resourceSet ?? withheldTexts) !==
+    undefined
+  );
 }

@@ -17,6 +17,7 @@ import {
 } from "../../plan/inventory/child-record.ts";
 import type { PullRequestOrigin, StackConfig } from "../agent-config.ts";
 import { withAccount } from "../secret-refs.ts";
+import { findWithheldTexts } from "../withheld-texts.ts";
 import type { Declaration } from "./declarations.ts";
 import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
@@ -54,6 +55,8 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
   // validation.
   const spec: JsonObject = validSpec ?? { source: { path: "(unknown)" } };
   const { parent, serviceAccount, helm } = child;
+  // Unlike other inputs, the namespace's annotations are not stored in a Secret.
+  const hasWithheldSetting = findWithheldTexts(child, [child.namespaceMetadata]).length > 0;
   const settings = {
     file: parent.file,
     tool: parent.tool && { ...parent.tool, chartSecrets: undefined, skipsHealth: undefined },
@@ -88,7 +91,9 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },
-    ...(validSpec && storedDeclarationOf(withInheritedManual(validSpec, child))),
+    ...(validSpec &&
+      !hasWithheldSetting &&
+      storedDeclarationOf(withInheritedManual(validSpec, child))),
   };
   const [root = parent.name] = parent.lineage;
   return { parent: parent.name, root, settings: JSON.stringify(settings) };

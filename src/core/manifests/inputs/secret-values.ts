@@ -170,12 +170,14 @@ export class SecretValues {
     return masked;
   }
 
-  /** Masks plain data for output. The stack's secrets are masked in its message fields. */
+  /** Masks plain data for output. The stack's secrets are masked in its messages and diffs. */
   maskMessages<Data extends object>(data: Data): Masked<Data> {
     return this.#output.apply(data);
   }
 
   #maskField(text: string, field: string): string {
+    // A value of `withheldValuesFile` marks no manifest as sensitive, so a diff may have it.
+    if (field === "before" || field === "after") return this.mask(text);
     if (!MESSAGE_FIELDS.has(field) && !VERSION_FIELDS.has(field)) return text;
     const { known, quotes } = this.#processSecrets ?? {};
     const masked = this.mask(known?.maskMessage(text) ?? text);
