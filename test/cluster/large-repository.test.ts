@@ -36,7 +36,7 @@ test.for(SERVERS)(
     }));
     await scenario.install({ stacks });
     for (const [branch, commit] of first) await scenario.inSync(branch, commit);
-    expect(await scenario.reportOfEdit("production", "production")).toContain("edited");
+    expect(await scenario.reportOfEdit("production", "production")).toContain("verbose");
     for (const [branch, commit] of await commitToEach("second")) {
       await scenario.inSync(branch, commit);
       expect(await valueOf(cluster, namespace, branch)).toBe("second");

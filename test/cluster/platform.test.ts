@@ -23,7 +23,7 @@ test("under an arbitrary user id, the agent fetches and pushes over SSH", async 
   expect(await cluster.shell(agent, "stat -c %u /proc/1")).toBe(`${USER_ID}\n`);
   expect(await valueOf(cluster, namespace, "app")).toBe("from-git");
 
-  expect(await scenario.reportOfEdit("shop", "app")).toContain("edited");
+  expect(await scenario.reportOfEdit("shop", "app")).toContain("verbose");
 });
 
 test("an orphaned process leaves no zombie", async (context) => {

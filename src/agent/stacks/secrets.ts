@@ -1,6 +1,6 @@
-import { WithheldQuotes } from "../../core/drift/disclosure/quotes.ts";
 import { KnownSecrets } from "../../core/manifests/inputs/known-secrets.ts";
 import type { StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
+import { WithheldQuotes } from "../../core/manifests/inputs/withheld-quotes.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";

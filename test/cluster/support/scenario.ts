@@ -126,10 +126,10 @@ export async function openScenario(name: string, context: TestContext) {
       });
     },
 
-    /** Sets the value of a stack's ConfigMap to `edited`, and returns the drift report that the agent then pushes. */
+    /** Sets the value of a stack's ConfigMap to `verbose`, and returns the drift report that the agent then pushes. */
     async reportOfEdit(stack: string, configMap: string): Promise<string> {
       const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name: configMap };
-      await cluster.api.patch(target, { merge: { data: { value: "edited" } } });
+      await cluster.api.patch(target, { merge: { data: { value: "verbose" } } });
       const show = `git show lockstep/test/${stack}:drift-reports/test/${stack}.md`;
       // Waiting in the pod spares the machine many starts of kubectl.
       const script = `for n in $(seq 20); do ${show} && exit; sleep 1; done; exit 1`;

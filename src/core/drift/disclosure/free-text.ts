@@ -1,7 +1,6 @@
 // Judges free text by its shape alone. Entropy is no guide, because `Summer2027` is a password.
 
-/** Shown in place of a value that is not known to be harmless. It gives no length and no hash. */
-export const WITHHELD = "(withheld)";
+import { WITHHELD } from "../../model/base/credential-names.ts";
 
 const SETTING_WORDS: ReadonlySet<string> = new Set(
   `true false yes no on off enabled disabled none null auto default always never all

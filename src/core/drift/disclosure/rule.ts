@@ -2,6 +2,7 @@ import { stableBodyOf } from "../../manifests/inputs/generated/generated-fields.
 import { scalarStringsOf } from "../../manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { indexOfKey } from "../../manifests/parsing/reassembly.ts";
+import { WITHHELD } from "../../model/base/credential-names.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import { memoize, once } from "../../model/base/memoize.ts";
 import { isJsonEqual, isJsonList, type Json, textAt } from "../../model/object/json.ts";
@@ -10,7 +11,7 @@ import type { Drift } from "../drift.ts";
 import { formatPath, type PathElement, parsePath } from "../ownership/fields/path.ts";
 import { valueIn } from "../ownership/fields/resolution.ts";
 import { type Field, isHarmlessField } from "./fields.ts";
-import { WITHHELD, withholdLines, wordsOf } from "./free-text.ts";
+import { withholdLines, wordsOf } from "./free-text.ts";
 
 export interface DisclosureSettings {
   /** Set by `reports.values: true`, and for a command that a person runs with their own rights. */
@@ -67,11 +68,11 @@ const DEPTH_MAX = 100;
 export class DisclosureRule {
   readonly #settings: DisclosureSettings;
   /** Lazy, because most passes find no drift with free text. */
-  readonly #valuesInGit = once(() => {
+  readonly #valuesInManifests = once(() => {
     const bodies = (this.#settings.manifests ?? [])
       .filter(({ id, rendering }) => kindKey(id) !== "Secret" && rendering?.isSensitive !== true)
       .map(stableBodyOf);
-    return new Set(this.#withoutLiveInputs(scalarStringsOf(bodies)));
+    return new Set(scalarStringsOf(bodies));
   });
   readonly #liveInputs = once(() =>
     (this.#settings.listLiveInputs?.() ?? [])
@@ -107,11 +108,9 @@ export class DisclosureRule {
   readonly showDrift = memoize(({ id, path, desired, live }: DriftValues): Disclosed => {
     if (this.#skips(id)) return { path, desired, live, withheld: new Set() };
     const walk = this.#startWalk(id, () =>
-      this.#withoutLiveInputs(
-        scalarStringsOf(this.#withoutGenerated({ id, path }, desired)).flatMap((text) =>
-          text.split("\n"),
-        ),
-      ),
+      scalarStringsOf(this.#withoutGenerated({ id, path }, desired))
+        .flatMap((text) => text.split("\n"))
+        .filter((line) => !this.#hasLiveInput(line)),
     );
     let place = ROOT;
     const elements = (parsePath(path) ?? []).map((element) => {
@@ -145,13 +144,17 @@ export class DisclosureRule {
     return valueIn(stableBodyOf(manifest), parsePath(path) ?? []);
   }
 
-  #withoutLiveInputs(texts: readonly string[]): readonly string[] {
-    return texts.filter((text) => !this.#liveInputs().some((input) => text.includes(input)));
+  #hasLiveInput(text: string): boolean {
+    return this.#liveInputs().some((input) => text.includes(input));
+  }
+
+  #isInGit(value: string): boolean {
+    return this.#valuesInManifests().has(value) && !this.#hasLiveInput(value);
   }
 
   #startWalk(id: ObjectId, textsInGit: () => readonly string[]): Walk {
     const words = once(() => new Set(textsInGit().flatMap(wordsOf)));
-    const isInGit = (word: string): boolean => words().has(word) || this.#valuesInGit().has(word);
+    const isInGit = (word: string): boolean => words().has(word) || this.#isInGit(word);
     return { id, isInGit, withheld: new Set() };
   }
 
@@ -184,7 +187,7 @@ export class DisclosureRule {
       isHarmlessField(id, place, value) ||
       typedFieldsOf?.(id)?.includes(place.names.join(".")) === true ||
       safeNames.some((pattern) => matchesGlob(pattern, name)) ||
-      this.#valuesInGit().has(text);
+      this.#isInGit(text);
     if (isShown) return value;
     const shown = withholdLines(text, isInGit, (line, words) => {
       for (const each of [line, ...words]) withheld.add(each);

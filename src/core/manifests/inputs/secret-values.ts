@@ -1,4 +1,3 @@
-import type { WithheldQuotes } from "../../drift/disclosure/quotes.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { once } from "../../model/base/memoize.ts";
@@ -15,6 +14,7 @@ import {
 import type { DriftStatus } from "../../report/documents/status-document.ts";
 import { Fragments } from "./fragments.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
+import type { WithheldQuotes } from "./withheld-quotes.ts";
 
 /**
  * The shortest secret that is matched as a substring. Shorter ones occur inside ordinary words, so

@@ -1,6 +1,9 @@
 /** Shown in place of a value that is recognized as a secret. */
 export const SECRET_MASK = "(secret)";
 
+/** Shown in place of a value that is not known to be harmless. It gives no length and no hash. */
+export const WITHHELD = "(withheld)";
+
 /**
  * Words that indicate a credential anywhere in a name. Those of the first group also match as a
  * suffix, as in `PGPASSWORD`.

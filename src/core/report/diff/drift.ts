@@ -1,5 +1,4 @@
-import { WITHHELD } from "../../drift/disclosure/free-text.ts";
-import { SECRET_MASK } from "../../model/base/credential-names.ts";
+import { SECRET_MASK, WITHHELD } from "../../model/base/credential-names.ts";
 import { isJsonEqual, type Json } from "../../model/object/json.ts";
 import type { DriftStatus } from "../documents/status-document.ts";
 import { diffLines } from "./lines.ts";

@@ -1,9 +1,9 @@
 import type { Unadoptable } from "../../drift/adopt/adoption.ts";
-import { WITHHELD } from "../../drift/disclosure/free-text.ts";
 import type { DisclosureRule } from "../../drift/disclosure/rule.ts";
 import type { Drift, DriftAction, NonEnforcingMode } from "../../drift/drift.ts";
 import type { FightContext, ObjectFights } from "../../drift/fights/fight.ts";
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
+import { WITHHELD } from "../../model/base/credential-names.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { compareText } from "../../model/base/text.ts";
 import { isJsonEqual } from "../../model/object/json.ts";

@@ -68,7 +68,7 @@ describeReal("Values withheld from reports and pull requests", () => {
       await giteaStack.pass();
       return !JSON.stringify(await admin().get(addressIn(namespace, blog))).includes("DB_PASSWORD");
     });
-    await editNotes(giteaStack, { motd: "thawed" });
+    await editNotes(giteaStack, { motd: "verbose" });
     await giteaStack.pass();
     // A separate write, because an edit with a secret value is not proposed at all.
     await editNotes(giteaStack, {
@@ -81,7 +81,7 @@ describeReal("Values withheld from reports and pull requests", () => {
     for (const text of published) {
       expect(Object.values(values).filter((each) => text.includes(each))).toEqual([]);
       expect(text).toContain("DB_PASSWORD");
-      expect(text).toContain("thawed");
+      expect(text).toContain("verbose");
     }
     expect(await giteaStack.listPullRequests()).toHaveLength(1);
     expect(await giteaStack.diffOf(1)).toEqual(["notes.json +1 -1"]);
@@ -92,14 +92,14 @@ describeReal("Values withheld from reports and pull requests", () => {
     await giteaStack.commit({ "notes.json": JSON.stringify(NOTES) });
     await giteaStack.pass();
 
-    await editNotes(giteaStack, { motd: "thawed" });
+    await editNotes(giteaStack, { motd: "verbose" });
 
     const [body, commits] = await readPublished(giteaStack, /^Report the change of motd /);
     for (const text of [body, commits]) {
       expect(text).toContain("data.motd");
-      expect(text).not.toMatch(/frozen|thawed/);
+      expect(text).not.toMatch(/frozen|verbose/);
     }
-    expect(giteaStack.stack.reconciler.status.drift).toMatchObject([{ live: "thawed" }]);
+    expect(giteaStack.stack.reconciler.status.drift).toMatchObject([{ live: "verbose" }]);
   });
 
   test("a Namespace applied by kubectl, as after lockstep install, is not drift and opens no pull request", async () => {

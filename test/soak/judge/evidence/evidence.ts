@@ -30,11 +30,11 @@ export async function readEvidence(folder: string): Promise<Evidence> {
   };
 }
 
-/** If a write is to a stack's state ConfigMap, inputs or revisions, returns the stack's name. */
+/** If a write is to a stack's state ConfigMap, inputs, withheld edits or revisions, returns the stack's name. */
 export function stackOfState(write: Write, run: RunEntry): string | undefined {
   if (write.namespace !== run.agentNamespace) return undefined;
   const match =
-    /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)(?:-inputs|\.revisions.*))$/.exec(
+    /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)(?:-inputs|\.edits|\.revisions.*))$/.exec(
       write.key,
     );
   return match?.[1] ?? match?.[2];

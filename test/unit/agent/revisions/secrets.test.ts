@@ -10,6 +10,7 @@ const RESERVED = "the name is reserved for the agent";
 
 test.each([
   ["agents", "lockstep-shop.revisions", RESERVED],
+  ["agents", "lockstep-shop.edits", RESERVED],
   ["agents", "lockstep-not-yet-declared.revisions.0123456789abcdef", RESERVED],
   ["agents", "lockstep-shop.revisionsx", undefined],
   ["shop", "lockstep-shop.revisions", undefined],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { WithheldQuotes } from "../../../../../src/core/drift/disclosure/quotes.ts";
 import { DisclosureRule, WITHOUT_GIT } from "../../../../../src/core/drift/disclosure/rule.ts";
+import { WithheldQuotes } from "../../../../../src/core/manifests/inputs/withheld-quotes.ts";
 import { parseKind } from "../../../../../src/core/model/object/object-id.ts";
 
 const WITHHELD = "(withheld)";

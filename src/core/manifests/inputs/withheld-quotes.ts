@@ -1,5 +1,5 @@
-import { KnownSecrets } from "../../manifests/inputs/known-secrets.ts";
-import { WITHHELD } from "./free-text.ts";
+import { WITHHELD } from "../../model/base/credential-names.ts";
+import { KnownSecrets } from "./known-secrets.ts";
 
 /** It may be a word of any sentence, so it is withheld only where a message puts it in quotes. */
 const PLAIN_WORD = /^[A-Za-z][a-z]{0,13}\.?$/;
