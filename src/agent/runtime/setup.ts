@@ -153,8 +153,6 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * values.
    */
   readonly isUnmerged?: boolean;
-  /** Whether a person runs the command with their own rights, and only they see its output. */
-  readonly hasUsersRights?: boolean;
   /** In a preview: what the other stacks under the same top-level stack would prune. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
   /** For a command that opens a child alone: whether a commit of the top-level stack gives it the same settings. */
@@ -253,7 +251,7 @@ export function createSetup(
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
     }),
-    rules: compileRules(stack, config.agent, ids),
+    rules: compileRules(stack, latestConfig, ids),
     idsOf,
     overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
@@ -301,9 +299,10 @@ function sharesBranch({ name, source: { branch, url } }: StackConfig, other: Sta
 
 function compileRules(
   stack: StackConfig,
-  agent: AgentConfig["agent"],
+  config: Pick<AgentConfig, "agent" | "stacks">,
   ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
 ): StackSetup["rules"] {
+  const { agent } = config;
   return {
     name: stack.name,
     ...ids,
@@ -341,6 +340,7 @@ function compileRules(
     ...(stack.helmRecords?.record === true && {
       recordedRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
     }),
+    closedNamespace: new AccessPolicy(config, stack).closedNamespace,
     fights: stack.fights,
     restarts: compileRestarts(stack.secrets),
     prune: { ...stack.prune, unprotected: new Set(stack.prune.kinds) },

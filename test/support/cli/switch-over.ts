@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
+import { annotationOf, idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import {
   type StackStatus,
   statusDocumentSchema,
@@ -14,17 +14,22 @@ import { deployment } from "../manifests/kube-manifests.ts";
 import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
-import { lockstep, startLockstep } from "./run-lockstep.ts";
+import { type LockstepResult, lockstep, startLockstep } from "./run-lockstep.ts";
 import { openWorkspace } from "./workspace.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 
 /**
  * Sets up a migration from Flux or Argo CD on the real cluster. The stack `shop` reads that tool's
- * objects in the folder `cluster`, in `enforce` mode, with the roles that `lockstep install`
- * generates.
+ * objects in the folder `cluster`, with the roles that `lockstep install` generates.
+ * @param mode With `observe`, as in docs/migration.md, `lockstep switch` hands over. With `enforce`, it is
+ * enough that the controllers stop.
  */
-export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readonly string[] = []) {
+export async function openSwitchOver(
+  tool: "flux" | "argocd",
+  mode: "observe" | "enforce",
+  allowHosts: readonly string[] = [],
+) {
   const workspace = await openWorkspace();
   const { agentNamespace, folder, namespace } = workspace;
   const server = await startGitServer({ root: folder, token: TOKEN });
@@ -38,7 +43,7 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   const url = `${server.url}/repository.git`;
   await workspace.configure({
     source: { url, tokenEnv: "GIT_TOKEN", path: "cluster", allowHosts },
-    stack: { schedule: "* * * * * *", children: { from: [tool] } },
+    stack: { mode, schedule: "* * * * * *", children: { from: [tool] } },
   });
   const PATH = pathWith("helm", "kustomize");
   const options = { folder, env: { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH } };
@@ -47,6 +52,36 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   async function scaleControllers(replicas: number): Promise<void> {
     for (const each of controllers) {
       await admin().patch(objectAddressOf(each), { merge: { spec: { replicas } } });
+    }
+  }
+
+  async function handOver(): Promise<void> {
+    if (mode === "enforce") return scaleControllers(0);
+    let result: LockstepResult | undefined;
+    void lockstep(["switch", "--yes", "--timeout", "30s"], options).then((each) => (result = each));
+    await eventually(
+      "the switch has ended",
+      async () => {
+        if (tool === "flux") await answerRequests();
+        return result !== undefined;
+      },
+      { timeoutMs: 60_000 },
+    );
+    expect(result?.code, `${result?.stdout}${result?.stderr}`).toBe(0);
+  }
+
+  /** Does the job of Flux's controllers, whose answer shows `switch` that no sync is running. */
+  async function answerRequests(): Promise<void> {
+    for (const [group, kind] of Object.entries({
+      kustomize: "Kustomization",
+      helm: "HelmRelease",
+    })) {
+      const apiVersion = `${group}.toolkit.fluxcd.io/v1alpha1`;
+      for (const each of await admin().list({ apiVersion, kind, namespace })) {
+        const lastHandledReconcileAt = annotationOf(each, "reconcile.fluxcd.io/requestedAt") ?? "";
+        const merge = { status: { lastHandledReconcileAt } };
+        await admin().patch(objectAddressOf(each), { merge }, { subresource: "status" });
+      }
     }
   }
 
@@ -96,6 +131,6 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
     );
   }
 
-  const helpers = { scale: scaleControllers, addControllers, start, untilAll, readUids };
+  const helpers = { scale: scaleControllers, addControllers, start, handOver, untilAll, readUids };
   return { workspace, namespace, url, ...helpers };
 }

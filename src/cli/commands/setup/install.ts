@@ -11,20 +11,22 @@ import {
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
 import { findPodProblems, podConfigOf } from "../../../core/config/install/pod-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
+import type { WithheldFile } from "../../../core/config/withheld/references.ts";
+import { base64Of } from "../../../core/model/base/encoding.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
+import { readConfigFiles } from "../../context/config-files.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
-import { withStacksByRef } from "./commits.ts";
 import { resolveOptions } from "./installed-choices.ts";
 import { findMissingNamespaces } from "./missing-namespaces.ts";
-import { clusterWideRoles, deriveRoles } from "./roles.ts";
+import { clusterWideRoles, deriveRoles, namespacesOf } from "./roles.ts";
 import { adaptToWorkstation } from "./stack-content.ts";
 
 type InstallCommand = CommandOf<"install">;
@@ -42,7 +44,10 @@ export async function printInstall(
   if (!givenIngress.ok) return showValidationErrors(command, givenIngress.problems, commandContext);
   const podProblems = findPodProblems(loaded.config);
   if (podProblems.length > 0) return showValidationErrors(command, podProblems, commandContext);
-  const configFileResult = await commandContext.readConfig(command.config);
+  const { text: configFileResult, withheld } = await readConfigFiles(
+    command.config,
+    commandContext,
+  );
   if (!configFileResult.ok) {
     return showValidationErrors(command, configFileResult.problems, commandContext);
   }
@@ -51,23 +56,27 @@ export async function printInstall(
   const options = await resolveOptions(command, config, inspector.cluster);
   if (!options.ok) return showValidationErrors(command, options.problems, commandContext);
   const { choices, ingress, userPolicy, wasClusterWide } = options.value;
-  const roles =
-    choices.rbac === "cluster"
-      ? ({ ok: true, value: clusterWideRoles(config) } as const)
-      : await withStacksByRef(config, commandContext, async (each) =>
-          deriveRoles(command.refs, each, wasClusterWide),
-        );
-  if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
-  const installation: Installation = {
+  const settings: Omit<Installation, "rules"> = {
     ...choices,
     ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
     image: choices.image ?? `lockstep:${commandContext.version}`,
-    rules: roles.value.rules,
     ingress,
     userPolicy,
   };
+  async function print(rules: Installation["rules"]): Promise<readonly JsonObject[]> {
+    const draft = { ...settings, rules };
+    const absent = await findMissingNamespaces(namespacesOf(rules), draft, inspector.cluster);
+    return objectsOf(draft, absent.ok ? absent.value : []);
+  }
+  const request = { refs: command.refs, revokesClusterRights: wasClusterWide, print };
+  const roles =
+    choices.rbac === "cluster"
+      ? ({ ok: true, value: clusterWideRoles(config) } as const)
+      : await deriveRoles(request, config, commandContext);
+  if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
+  const installation: Installation = { ...settings, rules: roles.value.rules };
   const missing = await findMissingNamespaces(
     roles.value.namespaces,
     installation,
@@ -95,7 +104,7 @@ export async function printInstall(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),
-    ...(await describeCredentials(installation, command, inspector.cluster)),
+    ...(await describeCredentials(installation, command, inspector.cluster, withheld)),
   ];
   commandContext.stderr.write(
     paintLines(
@@ -106,32 +115,36 @@ export async function printInstall(
   return EXIT_CODES.success;
 }
 
+function objectsOf(
+  installation: Installation,
+  namespaces: readonly string[],
+): readonly JsonObject[] {
+  return [
+    ...namespaces.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+    ...installationManifestsOf(installation),
+  ];
+}
+
 function render(
   { format }: InstallCommand,
   installation: Installation,
   missingNamespaces: readonly string[],
 ): string {
   if (format === "helm-values") return stringify(helmValuesOf(installation), YAML_OPTIONS);
-  const items: readonly JsonObject[] = [
-    ...missingNamespaces.map((name) => ({
-      apiVersion: "v1",
-      kind: "Namespace",
-      metadata: { name },
-    })),
-    ...installationManifestsOf(installation),
-  ];
+  const items = objectsOf(installation, missingNamespaces);
   if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
   return items.map((each) => stringify(each, YAML_OPTIONS)).join("---\n");
 }
 
 /**
- * Instructions for creating the credentials Secret, unless it is known to have every key. The
- * printed manifests never hold a credential.
+ * Instructions for creating the credentials Secret, unless it is known to have every key and the
+ * current withheld values. The printed manifests never hold a credential.
  */
 async function describeCredentials(
   installation: Installation,
   command: InstallCommand,
   cluster: ClusterPort,
+  withheld: WithheldFile | undefined,
 ): Promise<readonly string[]> {
   const { credentials, namespace } = installation;
   if (credentials.length === 0) return [];
@@ -146,7 +159,9 @@ async function describeCredentials(
       ({ key }) =>
         `The key ${key} of the Secret ${name} is empty: fill it, or remove the setting that names it.`,
     );
-  if (credentials.every(({ key }) => data?.[key] !== undefined)) return emptyKeyNotes;
+  const values = withheld?.text.ok ? withheld.text.value : undefined;
+  const hasValues = values === undefined || Object.values(data ?? {}).includes(base64Of(values));
+  if (hasValues && credentials.every(({ key }) => data?.[key] !== undefined)) return emptyKeyNotes;
   const fromFlags = credentials.map(({ kind, key, from }) =>
     kind === "env"
       ? `--from-literal=${key}="$${from}"`

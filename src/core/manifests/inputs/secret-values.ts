@@ -14,6 +14,7 @@ import {
 import type { DriftStatus } from "../../report/documents/status-document.ts";
 import { Fragments } from "./fragments.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
+import type { WithheldQuotes } from "./withheld-quotes.ts";
 
 /**
  * The shortest secret that is matched as a substring. Shorter ones occur inside ordinary words, so
@@ -43,7 +44,7 @@ export interface StackSecrets {
   readonly credentials: KnownCredentials;
   readonly stack: string;
   /** The stack's live values that are not known to be harmless. */
-  readonly quotes?: { mask(message: string): string };
+  readonly quotes?: WithheldQuotes;
 }
 
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
@@ -67,6 +68,10 @@ export class SecretValues {
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) this.#longSecrets.push(trimmed);
       else if (trimmed !== "") this.#shortSecrets.add(trimmed);
     }
+  }
+
+  get quotes(): WithheldQuotes | undefined {
+    return this.#processSecrets?.quotes;
   }
 
   /** Whether a value holds a secret, plain or encoded. By default, any checksum counts as one. */
@@ -165,12 +170,14 @@ export class SecretValues {
     return masked;
   }
 
-  /** Masks plain data for output. The stack's secrets are masked in its message fields. */
+  /** Masks plain data for output. The stack's secrets are masked in its messages and diffs. */
   maskMessages<Data extends object>(data: Data): Masked<Data> {
     return this.#output.apply(data);
   }
 
   #maskField(text: string, field: string): string {
+    // A value of `withheldValuesFile` marks no manifest as sensitive, so a diff may have it.
+    if (field === "before" || field === "after") return this.mask(text);
     if (!MESSAGE_FIELDS.has(field) && !VERSION_FIELDS.has(field)) return text;
     const { known, quotes } = this.#processSecrets ?? {};
     const masked = this.mask(known?.maskMessage(text) ?? text);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { WithheldQuotes } from "../../../../../src/core/drift/disclosure/quotes.ts";
 import { DisclosureRule, WITHOUT_GIT } from "../../../../../src/core/drift/disclosure/rule.ts";
+import { WithheldQuotes } from "../../../../../src/core/manifests/inputs/withheld-quotes.ts";
 import { parseKind } from "../../../../../src/core/model/object/object-id.ts";
 
 const WITHHELD = "(withheld)";
@@ -99,17 +99,45 @@ describe("a field that cannot hold a secret", () => {
 
 describe("free text", () => {
   test.each([
-    ...["", "true", "OFF", "debug", "json", "99999", "-1", "0.75", "25%", "512Mi", "64MB"],
-    ...["30s", "1h30m", "v2", "1.4.10", "v1.5.0-rc.1", "-Xmx2g", "--log-level=debug"],
+    "",
+    "true",
+    "OFF",
+    "debug",
+    "json",
+    "99999",
+    "-1",
+    "0.75",
+    "25%",
+    "512Mi",
+    "64MB",
+    "30s",
+    "1h30m",
+    "v2",
+    "1.4.10",
+    "v1.5.0-rc.1",
+    "-Xmx2g",
+    "--log-level=debug",
     "2027-01-08T12:00:00Z",
   ])("of a harmless shape is shown: %j", (text) => {
     expect(showText(text)).toBe(text);
   });
 
   test.each([
-    ...["Summer2027", "hunter", "493817", "100000", "123456m", "1e10", "1.2.3-Summer2027"],
-    ...["sk_live_4eC39HqLyjWDarjt", "mysql -uroot -pdebug", "https://hooks.example/T1/B2"],
-    ...["4111 1111 1111 1111", "1234/5678", "!@$%^&", "пароль", "(withheld)x"],
+    "Summer2027",
+    "hunter",
+    "493817",
+    "100000",
+    "123456m",
+    "1e10",
+    "1.2.3-Summer2027",
+    "sk_live_4eC39HqLyjWDarjt",
+    "mysql -uroot -pdebug",
+    "https://hooks.example/T1/B2",
+    "4111 1111 1111 1111",
+    "1234/5678",
+    "!@$%^&",
+    "пароль",
+    "(withheld)x",
   ])("of any other shape is withheld whole: %j", (text) => {
     expect(showText(text)).toBe(WITHHELD);
   });
@@ -161,14 +189,19 @@ describe("a value that a manifest has", () => {
       "an encrypted file",
       { manifests: [manifestOf(MAP, body, { isSensitive: true, generated: [] })] },
     ],
-    ["a ConfigMap in the cluster", { manifests: [manifestOf(MAP, body)], liveInputs: ["teal"] }],
+    [
+      "a ConfigMap in the cluster",
+      { manifests: [manifestOf(MAP, body)], listLiveInputs: () => ["teal"] },
+    ],
   ])("is withheld if it comes from %s", (_, settings) => {
     expect(showText("teal", undefined, new DisclosureRule(settings))).toBe(WITHHELD);
   });
 
   test("is withheld on Git's side if a render took it from the cluster", () => {
     const drift = { id: MAP, path: "/data/url", desired: "db?k=Summer2027", live: "off" };
-    expect(new DisclosureRule({ liveInputs: ["Summer2027"] }).showDrift(drift)).toMatchObject({
+    expect(
+      new DisclosureRule({ listLiveInputs: () => ["Summer2027"] }).showDrift(drift),
+    ).toMatchObject({
       desired: WITHHELD,
       live: "off",
     });
