@@ -204,6 +204,10 @@ function compileIgnoreRule({
   };
 }
 
+function compileProposalRules({ people, proposalMs }: StackConfig["reports"]): ProposalRules {
+  return { people: people.map(compileManagerPattern), proposalMs };
+}
+
 function compileRestarts({ templates, ...settings }: StackConfig["secrets"]): RestartRules {
   return { ...settings, templates: indexPodTemplatePaths({ templates }) };
 }
@@ -261,10 +265,7 @@ export function createSetup(
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
     otherStacksOnBranch: () => stacks.current.all.filter((each) => sharesBranch(each, stack)),
-    proposalRules: {
-      people: stack.reports.people.map(compileManagerPattern),
-      proposalMs: stack.reports.proposalMs,
-    },
+    proposalRules: compileProposalRules(stack.reports),
     clusterName: config.cluster.name,
     clusterLabels: config.cluster.labels ?? {},
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),

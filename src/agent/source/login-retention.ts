@@ -41,8 +41,10 @@ export class LoginRetention {
     if (config.tenant === undefined || config.parent?.isRemoved === true) return;
     const { content } = await this.#deps.state.read();
     const stored = parseUpgrade(content.upgrade)?.logins;
-    const next = stored && (await this.#follow(stored, content));
-    const repositories = next?.repositories ?? [];
+    if (stored === undefined) return;
+    const isFixed = stored.repositories?.length === 0 || config.parent?.invalid !== undefined;
+    const next = isFixed ? stored : await this.#follow(stored, content);
+    const { repositories = [] } = next;
     const retained = repositories.length === 0 ? undefined : { repositories };
     if (!dequal(retained, logins.retained)) logins.retained = retained;
     if (dequal(next, stored)) return;
@@ -52,11 +54,10 @@ export class LoginRetention {
   }
 
   async #follow(stored: StoredLogins, state: StoredState): Promise<StoredLogins> {
-    const { config, ports } = this.#setup;
+    const { ports } = this.#setup;
     const { repositories } = stored;
     const inputsId = parseRollouts(state.rollouts)[0]?.inputs;
     const at = [state.revision, inputsId, state.target].join(" ");
-    if (repositories?.length === 0 || config.parent?.invalid !== undefined) return stored;
     if (repositories !== undefined && stored.at === at) {
       this.#latest = stored;
       return stored;
