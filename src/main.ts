@@ -394,12 +394,9 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   });
   const reconciler = new Reconciler({ ...setup, isDeclaredAlike: preview.isDeclaredAlike }, others);
   const { previews } = stack;
-  return {
-    stack: reconciler,
-    lease,
-    openPreviews:
-      previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews))),
-  };
+  const openPreviews =
+    previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews)));
+  return { stack: reconciler, lease, openPreviews };
 }
 
 /**
