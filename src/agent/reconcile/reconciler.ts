@@ -144,15 +144,14 @@ export class Reconciler {
     });
     this.executor = new Executor(setup, { ...deps, history: this.planning.history });
     this.rollouts = new RolloutRecorder({ ...deps, stateAge: this.planning.stateAge });
-    const { executor, hotfixes, planning, rollouts } = this;
-
-    const readers = new RolloutReaders({
+    this.readers = new RolloutReaders({
       ...deps,
-      rollouts,
-      history: planning.history,
+      rollouts: this.rollouts,
+      history: this.planning.history,
       onNewOrphans: () => this.#status.markUnknown({ reconciling: true }),
     });
-    this.readers = readers;
+
+    const { executor, hotfixes, planning, readers, rollouts } = this;
     this.recorder = new Recorder({ ...deps, executor, planning, readers, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
     const { cleared } = this.#dependencies;
@@ -563,12 +562,11 @@ export class Reconciler {
   }
 
   #idleResult(): PassResult {
-    const requeueAtMs = this.#nextRequeueAtMs(undefined);
-    return { steps: [], drifts: [], needsRequeue: false, requeueAtMs };
+    return { steps: [], drifts: [], needsRequeue: false, requeueAtMs: this.#nextRequeueAtMs() };
   }
 
   /** The earliest of the plan's timer, the retries and the end of a suspension. */
-  #nextRequeueAtMs(planRequeueAtMs: number | undefined, passStartMs?: number): number | undefined {
+  #nextRequeueAtMs(planRequeueAtMs?: number, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : undefined;
     return earliest([

@@ -255,8 +255,9 @@ function parseEntry(stored: unknown): ParsedEntry | undefined {
     ...(user !== undefined && { user: maskedName(user) }),
     ...(at !== undefined && { at }),
   };
-  if (withheld !== undefined)
+  if (withheld !== undefined) {
     return { drift: readWithheld(withoutValues(drift, withheld), entry), entry };
+  }
   // Invalid JSON would otherwise be read as a removal, and propose to delete the field from Git.
   const isIntact = (drift.live === undefined) === (entry.live === undefined);
   const hasValues = drift.class !== "missing" && isPartOfEdit(drift);
