@@ -73,7 +73,7 @@ export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<num
   );
   invocation.show(document, (_, { palette }) =>
     paintSections(
-      shown.map((stack) => listAdoption(stack, document)),
+      shown.map((stack) => listAdoption(stack, document, command.edit !== undefined)),
       palette,
     ),
   );
@@ -219,13 +219,17 @@ function exitCodeOf({ stacks }: AdoptionDocument): number {
   return isIncomplete ? EXIT_CODES.notInSync : EXIT_CODES.success;
 }
 
-const CREDENTIAL_WARNING =
-  "this looks like a credential; if it is one, move it into a Secret before you commit";
+const WITHHELD_WARNING =
+  "this edit was withheld; if it has a password, move that into a Secret before you commit";
 
 /**
  * Lists the edit for each drift, or why there is none. With `--dry-run` it also prints the diffs.
  */
-function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonly Line[] {
+function listAdoption(
+  stack: StackAdoption,
+  document: AdoptionDocument,
+  isWithheld: boolean,
+): readonly Line[] {
   const { dryRun } = document;
   return [
     [{ text: stack.name, tone: "strong" }, `: ${headlineOf(stack, document)}`],
@@ -237,9 +241,9 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
         "good",
       ),
     ),
-    ...stack.edited.flatMap(({ credential, where }) =>
-      credential ? [findingLine("warning", `${where}: ${CREDENTIAL_WARNING}`, "bad")] : [],
-    ),
+    ...(isWithheld && stack.edited.length > 0
+      ? [findingLine("warning", WITHHELD_WARNING, "wait")]
+      : []),
     ...stack.refused.flatMap(({ id, path, message, where, value }): readonly Line[] => [
       findingLine(
         "not adopted",

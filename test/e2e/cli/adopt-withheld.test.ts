@@ -49,7 +49,7 @@ describeReal("lockstep adopt --edit", () => {
     const written = await run("adopt", "--folder", checkout, "--edit", ofMap);
     expect(written).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining("like a credential"),
+      stdout: expect.stringContaining("if it has a password"),
     });
     const printed = await run("adopt", "--folder", checkout, "--edit", ofSecret);
     expect(printed).toMatchObject({ code: 1, stdout: expect.stringContaining('was "Summer2027"') });

@@ -28,17 +28,17 @@ const MIGRATE = hook("migrate", 'helm.sh/hook: "pre-install,pre-upgrade"');
 
 const MANIFESTS = {
   "shop/env.yaml": configMap("env", "  mode: fast\n"),
-  "shop/settings.yaml": configMap("settings", "  level: info\n  colour: red\n"),
+  "shop/settings.yaml": configMap("settings", "  level: info\n  format: text\n"),
   "shop/web.yaml": web("", "{ configMapRef: { name: env } }"),
   "shop/migrate.yaml": MIGRATE,
 };
 
 const CHART = {
   "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
-  "shop/values.yaml": "level: info\ncolour: red\n",
+  "shop/values.yaml": "level: info\nformat: text\n",
   "shop/templates/settings.yaml": configMap(
     "settings",
-    "  level: {{ .Values.level }}\n  colour: {{ .Values.colour }}\n",
+    "  level: {{ .Values.level }}\n  format: {{ .Values.format }}\n",
   ),
   "shop/templates/secret.yaml": `{{- $old := lookup "v1" "Secret" .Release.Namespace "generated" }}
 {{- $certificate := genSelfSignedCert "web" nil (list "web") 365 }}
@@ -225,7 +225,7 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
         "patch configmaps/extra 201",
       ]);
 
-      await edit("colour", "green");
+      await edit("format", "json");
       expect(await observe(namespace)).toEqual({ ...before, jobs: [expect.any(String)] });
       expect(await shop.pullRequests()).toEqual(["#1 open"]);
       expect(await shop.readProposal()).toContain("level: debug");

@@ -67,7 +67,7 @@ test("the agent's credentials are in no output after they are pasted into a Conf
   const lasting = [GIT_TOKEN, PASSWORD, btoa(AGE_KEY), receiver.url, address.token, NEW_SECRET];
   const data = Object.fromEntries(lasting.map((value, index) => [`k${index}`, `see ${value}.`]));
   await send("PATCH", "namespaces/default/configmaps/a", {
-    data: { ...data, x: "harmless", rotated: OLD_SECRET },
+    data: { ...data, x: "verbose", rotated: OLD_SECRET },
   });
 
   async function readAgentOutputs(): Promise<readonly string[]> {
@@ -80,13 +80,13 @@ test("the agent's credentials are in no output after they are pasted into a Conf
     ]);
   }
   await eventually("the edit is reported everywhere", async () =>
-    (await readAgentOutputs()).every((text) => text.includes("harmless")),
+    (await readAgentOutputs()).every((text) => text.includes("verbose")),
   );
   const agentOutput = [...(await readAgentOutputs()), agent.output()].join("\n");
   expect([...lasting, OLD_SECRET].filter((each) => agentOutput.includes(each))).toEqual([]);
   // A new process cannot know a credential that was rotated before it started.
   const { stdout } = await lockstep(["drift", "--output", "json"], options);
-  expect(stdout).toContain("harmless");
+  expect(stdout).toContain("verbose");
   expect(lasting.filter((each) => stdout.includes(each))).toEqual([]);
   agent.signal("SIGTERM");
   await agent.exited;

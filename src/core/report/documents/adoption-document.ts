@@ -13,8 +13,6 @@ const adopted = z.object({
   /** The location of the edit: `shop/web.yaml:12`. */
   where: z.string(),
   undoes,
-  /** Set if the value looks like a credential. Only `--edit` writes such a value. */
-  credential: z.literal(true).exactOptional(),
 });
 
 const unadopted = z.object({

@@ -2,7 +2,7 @@ import { structuredPatch } from "diff";
 import { type AdoptableDrift, type Adoption, isInGit } from "../../drift/adopt/adoption.ts";
 import { decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
-import { holdsCredential, maskLines } from "../../model/object/credentials.ts";
+import { maskLines } from "../../model/object/credentials.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import type { StackAdoption } from "../documents/adoption-document.ts";
@@ -38,7 +38,6 @@ export function describeAdoption(
       live: redactValue(drift, drift.live),
       where: formatLocation(location),
       ...undoing.get(drift),
-      ...(holdsCredential(drift.path, drift.live) && { credential: true }),
     })),
     refused: adoption.unadopted.map(({ drift, reason, detail, ...location }) => ({
       id: objectKey(drift.id),

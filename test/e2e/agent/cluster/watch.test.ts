@@ -106,6 +106,7 @@ describeReal("ClusterPort on a real API server", () => {
         hasStatusSubresource: false,
         declaresObservedGeneration: false,
         statusSchema: { fields: [], isOpen: false },
+        typedFields: [],
       });
 
       await admin().delete({

@@ -68,7 +68,7 @@ async function addForeignFields({ namespace, name }: ObjectAddress): Promise<voi
   };
   const apply = ["apply", "--server-side", "--field-manager=costs", "--filename=-"];
   await runKubectl([...apply, ...namespaceFlag], { input: JSON.stringify(labelled) });
-  const editor = "sed -i 's/^  annotations:$/  annotations:\\n    note: by-hand/'";
+  const editor = "sed -i 's/^  annotations:$/  annotations:\\n    note: debug/'";
   await runKubectl(["edit", "deployment", name, ...namespaceFlag], { editor });
 }
 
@@ -101,7 +101,7 @@ describeReal("Foreign field managers", () => {
     const { drift } = await stack.pass();
 
     expect(drift.map(describeDrift)).toEqual([
-      'added /metadata/annotations/note = "by-hand" by kubectl-edit Update: observed',
+      'added /metadata/annotations/note = "debug" by kubectl-edit Update: observed',
       'added /metadata/labels/costs = "4711" by costs Apply: observed',
       `added ${VOLUME_MOUNT_PATH} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: observed`,
       `added ${VOLUME_PATH} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: observed`,
@@ -154,7 +154,7 @@ describeReal("Foreign field managers", () => {
     }
     expect(entriesOf(after).toSorted()).toEqual(entriesOf(before).toSorted());
     expect(status.drift.map(describeDrift)).toEqual([
-      'added /metadata/annotations/note = "by-hand" by kubectl-edit Update: reverted',
+      'added /metadata/annotations/note = "debug" by kubectl-edit Update: reverted',
       'added /metadata/labels/costs = "4711" by costs Apply: reverted',
       `added ${VOLUME_MOUNT_PATH} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: reverted`,
       `added ${VOLUME_PATH} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: reverted`,

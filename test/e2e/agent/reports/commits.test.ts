@@ -45,7 +45,8 @@ async function openReportingStack(
 ): Promise<ReportingStack> {
   const { folder, source } = await hostRepository(host);
   const clock = movableClock();
-  const stack = await openTestStack({ repository: folder, source, clock, ...options });
+  const config = ["reports: { safeNames: [sky] }"];
+  const stack = await openTestStack({ repository: folder, source, clock, config, ...options });
   await stack.commit(manifestFiles(COLOURS));
   await runPasses(stack, 2);
   return { stack, clock, target: addressIn(stack.namespace, COLOURS) };
@@ -153,7 +154,7 @@ describeReal("The drift report in the repository", () => {
     const { stack, clock } = fixture;
     for (let round = 0; round < 10; round += 1) {
       const names = Array.from({ length: 5 }, (_, index) => `drift-${round * 5 + index}`);
-      const addedKeys = Object.fromEntries(names.map((name) => [name, "here"] as const));
+      const addedKeys = Object.fromEntries(names.map((name) => [name, "on"] as const));
       await editConfigMap(fixture, addedKeys, `painter-${round}`);
       clock.move(6_000);
     }
@@ -171,7 +172,7 @@ describeReal("The drift report in the repository", () => {
         Array.from(
           { length: 50 },
           (_, index) =>
-            `ConfigMap/colours /data/drift-${index} = "here" by painter-${Math.floor(index / 5)}: reverted`,
+            `ConfigMap/colours /data/drift-${index} = "on" by painter-${Math.floor(index / 5)}: reverted`,
         ),
       ),
     );
@@ -182,7 +183,7 @@ describeReal("The drift report in the repository", () => {
     const stack = await openTestStack({
       repository: folder,
       source,
-      config: ["reports: { every: 1s }"],
+      config: ["reports: { every: 1s, safeNames: [sky] }"],
     });
     await stack.commit(manifestFiles(COLOURS));
     stack.start();
@@ -206,7 +207,9 @@ describeReal("The drift report in the repository", () => {
   });
 
   test("merging a report into the source branch changes nothing", async () => {
-    const fixture = await openReportingStack("a folder", { config: ["reports: { every: 1s }"] });
+    const fixture = await openReportingStack("a folder", {
+      config: ["reports: { every: 1s, safeNames: [sky] }"],
+    });
     const { stack } = fixture;
     await editConfigMap(fixture, { sky: "green" });
     await untilWatchDelivers(stack, fixture.target);
