@@ -110,11 +110,12 @@ test.each([
   expect(judge(recording)).toHaveLength(count);
 });
 
-test("a stack's state may be deleted only after the stack is removed", () => {
-  const recording = installed().delete(6, configMap("lockstep-shop"), { namespace: "agents" });
-  expect(judge(recording)).toEqual([
-    "agents/configmaps/lockstep-shop: deleted although its stack is in Git",
-  ]);
+test.each([
+  ["configmaps/lockstep-shop", configMap("lockstep-shop")],
+  ["secrets/lockstep-shop.edits", secret("lockstep-shop.edits", "")],
+])("%s may be deleted only after its stack is removed", (key, object) => {
+  const recording = installed().delete(6, object, { namespace: "agents" });
+  expect(judge(recording)).toEqual([`agents/${key}: deleted although its stack is in Git`]);
   expect(judge(recording.commit(5, undefined))).toEqual([]);
 });
 
