@@ -217,11 +217,12 @@ export const COMMANDS = {
       "[ids...]",
       "limit to these objects, such as Deployment.apps/shop/web, or to one stack",
     ],
-    stackOf: (line) => stackOfEditId(line.text("edit") ?? "") ?? stackAmongIds(line),
+    stackOf: (line) => stackOfEditId(line.list("edit")[0] ?? "") ?? stackAmongIds(line),
     options: [
       [
         "--edit <id>",
         "adopt a withheld edit that a report or pull request names, also after its revert",
+        REPEATED,
       ],
       [
         "--folder <folder>",
@@ -233,7 +234,8 @@ export const COMMANDS = {
     read: (line) => ({
       /** Object ids as typed. Empty selects all objects. */
       ids: stackAmongIds(line) === undefined ? line.args : [],
-      edit: line.text("edit"),
+      /** More than one is refused. */
+      edits: line.list("edit"),
       folder: line.text("folder"),
       isDryRun: line.has("dryRun"),
       includesRights: line.has("includeRights"),

@@ -38,12 +38,13 @@ import { type Line, paintSections } from "../terminal/line.ts";
  */
 export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<number> {
   const { command, loaded, context } = invocation;
+  const isWithheld = command.edits.length > 0;
   // The working tree does not have the files of a child from another repository or ref.
   const topmost = invocation.topmost.loaded.stacks;
   const inWorkTree = invocation.select(
-    command.edit === undefined
-      ? loaded.stacks.filter((each) => topmost.some((top) => followSameRef(top, each)))
-      : topmost,
+    isWithheld
+      ? topmost
+      : loaded.stacks.filter((each) => topmost.some((top) => followSameRef(top, each))),
   );
   const problems = [...findIdProblems(command.ids), ...findEditProblems(command)];
   if (problems.length > 0) return invocation.reject(problems);
@@ -73,7 +74,7 @@ export async function adoptDrift(invocation: InvocationOf<"adopt">): Promise<num
   );
   invocation.show(document, (_, { palette }) =>
     paintSections(
-      shown.map((stack) => listAdoption(stack, document, command.edit !== undefined)),
+      shown.map((stack) => listAdoption(stack, document, isWithheld)),
       palette,
     ),
   );
@@ -87,8 +88,16 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
     .map((id) => ({ where: `adopt ${id}`, what: "invalid object ID", expected }));
 }
 
-function findEditProblems({ edit, ids }: CommandOf<"adopt">): readonly Problem[] {
+function findEditProblems({
+  edits: [edit, ...others],
+  ids,
+}: CommandOf<"adopt">): readonly Problem[] {
   if (edit === undefined) return [];
+  if (others.length > 0) {
+    return [
+      { where: "--edit", what: "is given more than once", expected: "one command for each edit" },
+    ];
+  }
   if (stackOfEditId(edit) === undefined) {
     return [
       {
@@ -114,7 +123,7 @@ type Edits = readonly (readonly AdoptableDrift[])[];
 /** @returns `undefined` if the agent does not have the requested edit. @throws {ClusterError} */
 async function selectEdits(
   { drifts, stack }: AdoptableDrifts & { readonly stack: Reconciler },
-  { edit, ids }: CommandOf<"adopt">,
+  { edits: [edit], ids }: CommandOf<"adopt">,
 ): Promise<Edits | undefined> {
   if (edit !== undefined) {
     const kept = (await readWithheldEdits(stack.setup)).find(({ id }) => id === edit);

@@ -56,6 +56,10 @@ describeReal("lockstep adopt --edit", () => {
     expect(await readFile(join(checkout, FILE), "utf8")).toBe(
       FILES[FILE].replace("colour: blue", "colour: grey\n  SESSION_COOKIE: spring"),
     );
+    expect(await run("adopt", "--edit", ofMap, "--edit", ofSecret)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("more than once"),
+    });
     expect(await run("adopt", "--folder", checkout, "--edit", "shop-00000000")).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("no such edit"),

@@ -245,7 +245,7 @@ function inheritedKeyError(where: string, reason: string): RenderError {
     where,
     what: `a tenant cannot decrypt this file with an inherited key: ${reason}`,
     expected:
-      "a manifest that was encrypted with its own metadata.namespace, or the tenant's own key in decryption.secretRef",
+      "a manifest that was encrypted with its own metadata.namespace, or the tenant's own key in decryption.secretRef, followed by lockstep install",
   });
 }
 
