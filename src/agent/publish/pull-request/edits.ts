@@ -1,5 +1,5 @@
 import { type Adoption, findCause, isSettledByGit } from "../../../core/drift/adopt/adoption.ts";
-import { isCommitted } from "../../../core/drift/disclosure/withheld-edits.ts";
+import { isCommitted, restoreValues } from "../../../core/drift/disclosure/withheld-edits.ts";
 import { isByProgram } from "../../../core/drift/edits.ts";
 import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
 import {
@@ -179,18 +179,19 @@ function judgeEdit(
 
 async function findUndone(
   proposals: ProposalList,
-  { source, rollouts, status }: EditedStack,
+  { disclosure, source, rollouts, status }: EditedStack,
   known: PullRequestState["undoneCommits"],
 ): Promise<ReadonlyMap<ProposedEdit, string | undefined>> {
-  const unknown = proposals.filter(
-    (each) => !known.has(editIdentity(each)) && each.drifts.every(({ withheld }) => !withheld),
+  const edits = proposals.map((each) =>
+    known.has(editIdentity(each)) ? [] : restoreValues(disclosure.keeper.edits, each.drifts),
   );
-  const found = await findUndoneCommits(
-    unknown.map(({ drifts }) => drifts),
-    { status, rollouts: rollouts.records, earlierManifests: source.earlierManifests },
-  );
+  const past = { status, rollouts: rollouts.records, earlierManifests: source.earlierManifests };
+  const found = await findUndoneCommits(edits, past);
   return new Map(
-    proposals.map((each) => [each, found.get(each.drifts) ?? known.get(editIdentity(each))]),
+    proposals.map((each, index) => [
+      each,
+      found.get(edits[index] ?? []) ?? known.get(editIdentity(each)),
+    ]),
   );
 }
 
