@@ -134,9 +134,9 @@ describeReal("on call with only a kubeconfig", () => {
       suspendedReason: "INC-1",
       "child.json": JSON.parse(childStateBefore)["child.json"],
     });
-    await kubectl(["-n", namespace, "patch", "cm", "db", "-p", '{"data":{"x":"edited"}}']);
+    await kubectl(["-n", namespace, "patch", "cm", "db", "-p", '{"data":{"x":"verbose"}}']);
     await eventually("the agent stores the drift", async () =>
-      (await readConfigMapField(agentNamespace, "lockstep-db", ".data")).includes("edited"),
+      (await readConfigMapField(agentNamespace, "lockstep-db", ".data")).includes("verbose"),
     );
     expect(await run("drift")).toMatchObject({
       code: 1,

@@ -48,7 +48,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
 
   await quickStart.cluster.patch(
     settings,
-    { merge: { data: { [key]: "edited" } } },
+    { merge: { data: { [key]: "verbose" } } },
     { fieldManager: "other-manager" },
   );
 
@@ -63,7 +63,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
     await git(quickStart.repository, ["show", `${REPORT_BRANCH}:drift-reports/demo/example.json`]),
   );
   expect(firstReport).toMatchObject({
-    entries: [{ path: `/data/${key}`, live: "edited", manager: "other-manager" }],
+    entries: [{ path: `/data/${key}`, live: "verbose", manager: "other-manager" }],
   });
 });
 

@@ -30,13 +30,13 @@ describeReal(`An upgrade from ${RELEASE} with an open drift pull request`, () =>
 
   test("continues the pull request and the report branch, without what an earlier one finished", async () => {
     const shop = await openGiteaAgent(gitea(), { files: FILES, main: mainOf(RELEASE) });
-    await shop.kubectl(setColour("declined", "violet"));
+    await shop.kubectl(setColour("declined", "4712"));
     await shop.kubectl('patch secret/db --patch={"stringData":{"password":"typed-by-hand-4711"}}');
-    await shop.untilPullRequest(1, "violet", "Secret/");
+    await shop.untilPullRequest(1, "4712", "Secret/");
     await shop.close(1);
-    await shop.kubectl(setColour("pending", "green"));
+    await shop.kubectl(setColour("pending", "4711"));
     // That release repeats the Secret's row, and commits the report.
-    await shop.untilPullRequest(2, "green", "Secret/");
+    await shop.untilPullRequest(2, "4711", "Secret/");
     await shop.until("the report is in the pull request", async () =>
       (await shop.proposedFiles()).includes("drift-reports/test/shop.md"),
     );
@@ -46,23 +46,23 @@ describeReal(`An upgrade from ${RELEASE} with an open drift pull request`, () =>
     await shop.start();
 
     const continued = await shop.untilPullRequest(2, "Merging keeps 1 edit");
-    expect(continued.body).not.toMatch(/Secret\/|violet/);
+    expect(continued.body).not.toMatch(/Secret\/|4712/);
     expect(await shop.proposedFiles()).toEqual(["pending.yaml"]);
 
-    await shop.kubectl(setColour("declined", "violet"));
-    await shop.kubectl(setColour("later", "yellow"));
+    await shop.kubectl(setColour("declined", "4712"));
+    await shop.kubectl(setColour("later", "4713"));
 
-    const { body } = await shop.untilPullRequest(2, "green", "yellow");
-    expect(body).not.toMatch(/Secret\/|violet/);
+    const { body } = await shop.untilPullRequest(2, "4711", "4713");
+    expect(body).not.toMatch(/Secret\/|4712/);
     expect(await shop.proposedFiles()).toEqual(["later.yaml", "pending.yaml"]);
     expect(await shop.read("pending.yaml", ADOPT_BRANCH)).toContain("colour: green");
     expect(await shop.listPullRequests()).toMatchObject([{ state: "closed" }, { state: "open" }]);
-    expect(await shop.readReport()).toContain("yellow");
+    expect(await shop.readReport()).toContain("4713");
     expect((await shop.reportCommits()).slice(-oldReports.length)).toEqual(oldReports);
 
     await shop.merge(2);
     expect((await shop.live(configMapManifest("pending", {})))["data"]).toEqual({
-      colour: "green",
+      colour: "4711",
     });
     expect((await shop.live(configMapManifest("declined", {})))["data"]).toEqual({ colour: "red" });
   });

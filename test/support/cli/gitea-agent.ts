@@ -106,6 +106,8 @@ export async function openGiteaAgent(
   }
 
   const pullRequest = { forge: "gitea", api, repository, tokenEnv: "TOKEN" };
+  // Earlier releases reject `safeNames`.
+  const reports = { every, pullRequest, ...(main === MAIN && { safeNames: ["colour"] }) };
   const config = {
     agent: { workDir },
     source: {
@@ -114,7 +116,7 @@ export async function openGiteaAgent(
       username: owner.user,
       tokenEnv: "TOKEN",
     },
-    stack: { schedule: "* * * * * *", reports: { every, pullRequest }, ...stack },
+    stack: { schedule: "* * * * * *", reports, ...stack },
   };
   await push(files);
   await workspace.configure(config);

@@ -84,7 +84,7 @@ export async function openGiteaStack(
   } = options;
   const pullRequest = { forge: "gitea", api: forge.gitea.api, repository, tokenFile };
   const source = { url: `${gitProxyUrl}/${repository}.git`, tokenFile, username: ownerClient.user };
-  const reportsLine = `reports: ${JSON.stringify({ every: "1s", ...reports, pullRequest })}`;
+  const reportsLine = `reports: ${JSON.stringify({ every: "1s", safeNames: ["sky", "sea"], ...reports, pullRequest })}`;
   const sharedFields = { repository, ownerClient, setToken, config: [...configLines, reportsLine] };
   const stack = await openTestStack({
     ...stackOptions,

@@ -47,7 +47,7 @@ describeReal("Adopting many live edits through Gitea", () => {
   /** Creates the objects under `enforce`, then restarts the agent in `mode`. */
   async function open(mode: string): Promise<Fixture> {
     const clock = movableClock();
-    const enforced = await openGiteaStack(gitea(), { clock });
+    const enforced = await openGiteaStack(gitea(), { clock, reports: { values: true } });
     const clone = await openGiteaClone(gitea(), enforced.repository);
     await clone.push("main", styledFiles());
     await runPasses(enforced.stack, 3);

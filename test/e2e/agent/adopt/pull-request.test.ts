@@ -28,10 +28,7 @@ describeReal("A stack's pull request on Gitea", () => {
   const gitea = useGitea();
 
   async function open(options: Parameters<typeof openGiteaStack>[1] = {}): Promise<GiteaStack> {
-    const giteaStack = await openGiteaStack(gitea(), {
-      reports: { safeNames: ["sky"] },
-      ...options,
-    });
+    const giteaStack = await openGiteaStack(gitea(), options);
     await giteaStack.commit({ [FILE]: MANIFEST });
     await giteaStack.stack.sync();
     await settle(giteaStack.stack);

@@ -174,6 +174,7 @@ describeReal("Random edits of real kinds", () => {
     async ({ files, watch, seed }) => {
       const shop = await openGiteaStack(gitea(), {
         configLines: ["fights: { budget: 100 }"],
+        reports: { values: true },
         ...(watch === "late" && { wrapCluster: withLateWatch }),
       });
       await shop.commit(files);

@@ -29,7 +29,7 @@ describeReal("Ignored and allowed differences", () => {
     await stack.commit(manifestFiles(sea));
     await passUntilInSync(stack);
     const target = addressIn(stack.namespace, sea);
-    await admin().patch(target, { merge: { data: { sky: "red" } } }, { fieldManager: "painter-1" });
+    await admin().patch(target, { merge: { data: { sky: "off" } } }, { fieldManager: "painter-1" });
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { fieldManager: "tuner" });
     await untilWatchDelivers(stack, target);
 
@@ -39,7 +39,7 @@ describeReal("Ignored and allowed differences", () => {
       // `recorded` means that managedFields shows which manager made the change.
       "recorded",
       "not reverted: ignored by a rule (ownership.allow tuner on /data/depth)",
-      `${id}: painter-1 changed data.sky from "blue" to "red"`,
+      `${id}: painter-1 changed data.sky from "blue" to "off"`,
       "recorded",
       "not reverted: ignored by a rule (ignore /data/sky of painter*)",
     ];
@@ -61,7 +61,7 @@ describeReal("Ignored and allowed differences", () => {
       ]);
     }
     const live = await admin().get(target);
-    expect(live["data"]).toEqual({ sky: "red", depth: "11" });
+    expect(live["data"]).toEqual({ sky: "off", depth: "11" });
   });
 
   test("an allowed value survives unrelated writes, until Git changes that value", async () => {

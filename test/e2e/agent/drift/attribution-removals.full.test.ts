@@ -66,7 +66,7 @@ describeReal("Attribution of removals", () => {
   test("forged manager names are reported unchanged, an Update operation under the manager name lockstep is foreign, and the drift and blame commands write nothing", async () => {
     const stack = await openObserving();
     const target = addressIn(stack.namespace, COLOURS);
-    await admin().patch(target, { merge: { data: { sky: "dark" } } }, { fieldManager: "lockstep" });
+    await admin().patch(target, { merge: { data: { sky: "off" } } }, { fieldManager: "lockstep" });
     await admin().patch(
       target,
       { merge: { data: { moon: "1" } } },
@@ -85,7 +85,7 @@ describeReal("Attribution of removals", () => {
 
     expect(differences.map(({ words }) => `${words.what}: ${words.certainty}`)).toEqual([
       expect.stringMatching(
-        /^lockstep changed data\.sky from "blue" to "dark": recorded: .*names can be forged$/,
+        /^lockstep changed data\.sky from "blue" to "off": recorded: .*names can be forged$/,
       ),
     ]);
     const blame = result.kind === "found" ? result.blame : undefined;

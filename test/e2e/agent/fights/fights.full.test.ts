@@ -30,7 +30,9 @@ interface SkyFixture extends FightFixture {
   readonly id: string;
 }
 
-async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
+async function openSky(
+  config: readonly string[] = ["reports: { safeNames: [sky] }"],
+): Promise<SkyFixture> {
   const fixture = await openFightFixture([COLOURS], { config });
   const { namespace } = fixture.stack;
   return { ...fixture, target: addressIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
@@ -138,7 +140,7 @@ describeReal("Fights", () => {
   });
 
   test("while a revert waits, the status, an Event and the report say when it is due", async () => {
-    const fixture = await openSky(["reports: { every: 1s }"]);
+    const fixture = await openSky(["reports: { every: 1s, safeNames: [sky] }"]);
     const { clock, stack, target } = fixture;
     await exhaustBudget(fixture);
     const patch = '--patch={"data":{"sky":"red"}}';

@@ -219,7 +219,7 @@ function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boo
 async function causeReportedDrift({ stack, clock }: ReportingStack, key: string): Promise<void> {
   const target = addressIn(stack.namespace, COLOURS);
   clock.move(REPORT_INTERVAL_MS);
-  await admin().patch(target, { merge: { data: { [key]: "here" } } }, { fieldManager: "painter" });
+  await admin().patch(target, { merge: { data: { [key]: "on" } } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);
   await stack.pass();
   await settle(stack);
@@ -242,7 +242,7 @@ async function causeRepeatedDrift(fixture: ReportingStack): Promise<void> {
 }
 
 function expectedEntry(key: string): string {
-  return `ConfigMap/colours /data/${key} = "here" by painter: reverted`;
+  return `ConfigMap/colours /data/${key} = "on" by painter: reverted`;
 }
 
 function reportPathsOf({ stack }: ReportingStack, cluster = "test"): readonly string[] {

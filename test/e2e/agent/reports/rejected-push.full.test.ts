@@ -23,6 +23,8 @@ const COLOURS = configMapManifest("colours", { sky: "blue" });
 /** How long the agent waits before it retries a failed report. */
 const RETRY_MS = 30_000;
 
+const CONFIG = ["reports: { safeNames: [sky, sea] }"];
+
 /** A fault that makes a repository reject reports, and its repair. */
 interface Fault {
   readonly fault: string;
@@ -88,7 +90,7 @@ describeReal("A repository that rejects drift reports", () => {
       const repository = await hostRepository(host);
       const clock = movableClock();
       const { folder, source } = repository;
-      const stack = await openTestStack({ repository: folder, source, clock });
+      const stack = await openTestStack({ repository: folder, source, clock, config: CONFIG });
       await stack.commit(manifestFiles(COLOURS));
       await runPasses(stack, 2);
       await inject(repository);
@@ -124,7 +126,7 @@ describeReal("A repository that rejects drift reports", () => {
     const repository = await hostRepository("an https server");
     const clock = movableClock();
     const { folder, source, server } = repository;
-    const stack = await openTestStack({ repository: folder, source, clock });
+    const stack = await openTestStack({ repository: folder, source, clock, config: CONFIG });
     await stack.commit(manifestFiles(COLOURS));
     await runPasses(stack, 2);
     await repository.refusePushes("no reports on Fridays");

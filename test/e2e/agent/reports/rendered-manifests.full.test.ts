@@ -30,7 +30,10 @@ describeReal("Drift of overlays and charts on Gitea", () => {
     configLines = ["helm: { releaseName: shop }"],
     files = {},
   ): Promise<GiteaStack> {
-    const giteaStack = await openGiteaStack(gitea(), { configLines });
+    const giteaStack = await openGiteaStack(gitea(), {
+      configLines,
+      reports: { safeNames: ["sky", "value"] },
+    });
     await giteaStack.commit({ ...FILES, ...files });
     await giteaStack.pass();
     const observer = await giteaStack.reopen([...configLines, "mode: observe"]);

@@ -75,7 +75,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         );
       });
       await eventually("a pull request with the last change", async () =>
-        JSON.stringify(await giteaStack.listPullRequests()).includes("harmless"),
+        JSON.stringify(await giteaStack.listPullRequests()).includes("verbose"),
       );
 
       const outputs = {
@@ -92,7 +92,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         gitObjects: await dumpGitObjects(clone, ["--all", "--not", "main"]),
       };
 
-      expect(outputs.pulls).toContain("harmless");
+      expect(outputs.pulls).toContain("verbose");
       expect(outputs.Events.includes("DriftReverted")).toBe(mode === "enforce");
       expect(outputs.metrics).toContain("lockstep_");
       expect(outputs.page).toContain("links");
@@ -210,7 +210,7 @@ async function causeDrift(namespace: string, planted: PlantedSecrets): Promise<v
     },
   });
   // The last change is not secret, so the test can wait for it to appear in the pull request.
-  await patch("configmap", "notes", { data: { note: "harmless" } });
+  await patch("configmap", "notes", { data: { note: "verbose" } });
 }
 
 async function fetchText(port: number, path: string): Promise<string> {

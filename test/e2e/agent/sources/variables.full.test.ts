@@ -55,14 +55,14 @@ describeReal("variables", () => {
     const stack = await openWithHeldChange();
     expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
     expect(stack.object(idIn(stack.namespace, ADDRESS))?.action).toBe("hold");
-    await applyConfigMap(stack, "address", { url: "edited" });
+    await applyConfigMap(stack, "address", { url: "verbose" });
     stack.start();
     const { drift } = await stack.until(
       "the edit is reverted",
       (status) => status.drift[0]?.action === "reverted",
     );
     // `rendered`: the value comes from a variable, so it cannot be adopted into Git.
-    expect(drift).toMatchObject([{ live: "edited", unadoptable: { reason: "rendered" } }]);
+    expect(drift).toMatchObject([{ live: "verbose", unadoptable: { reason: "rendered" } }]);
     expect(await urlOf(stack)).toBe("https://shop.old.example/");
   });
 
@@ -102,7 +102,7 @@ describeReal("variables", () => {
       drift: [],
     });
     await stack.stop();
-    await applyConfigMap(stack, "address", { url: "edited" });
+    await applyConfigMap(stack, "address", { url: "verbose" });
     const restarted = await openTestStack({ reuseFrom: stack, config: SUBSTITUTE_CONFIG });
     expect(await restarted.sync()).toMatchObject(rejectedStatus);
     expect(await urlOf(stack)).toBe("https://shop.two.example/");
@@ -119,7 +119,7 @@ describeReal("variables", () => {
     });
     await stack.commit(manifestFiles(ADDRESS, service("invalid", { type: "${DOMAIN}" })));
     await stack.sync();
-    await applyConfigMap(stack, "address", { url: "edited" });
+    await applyConfigMap(stack, "address", { url: "verbose" });
     stack.start();
     const status = await stack.until(
       "the edit is reverted",

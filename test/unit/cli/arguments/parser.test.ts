@@ -47,11 +47,11 @@ describe("a valid command line", () => {
     { commandLine: "cluster", command: `cluster ${DEFAULTS}` },
     {
       commandLine: "adopt",
-      command: `adopt ${DEFAULTS} ids= isDryRun=false includesRights=false`,
+      command: `adopt ${DEFAULTS} ids= edits= isDryRun=false includesRights=false`,
     },
     {
       commandLine: "adopt ConfigMap/shop/a Service/shop/b --dry-run --folder .. --include-rights",
-      command: `adopt ${DEFAULTS} ids=ConfigMap/shop/a,Service/shop/b folder=.. isDryRun=true includesRights=true`,
+      command: `adopt ${DEFAULTS} ids=ConfigMap/shop/a,Service/shop/b edits= folder=.. isDryRun=true includesRights=true`,
     },
     { commandLine: "demo", command: `demo ${DEFAULTS} isFast=false` },
     { commandLine: "demo --fast", command: `demo ${DEFAULTS} isFast=true` },
