@@ -55,7 +55,7 @@ describeReal(`An upgrade from ${RELEASE} with an open drift pull request`, () =>
     const { body } = await shop.untilPullRequest(2, "4711", "4713");
     expect(body).not.toMatch(/Secret\/|4712/);
     expect(await shop.proposedFiles()).toEqual(["later.yaml", "pending.yaml"]);
-    expect(await shop.read("pending.yaml", ADOPT_BRANCH)).toContain("colour: green");
+    expect(await shop.read("pending.yaml", ADOPT_BRANCH)).toContain('colour: "4711"');
     expect(await shop.listPullRequests()).toMatchObject([{ state: "closed" }, { state: "open" }]);
     expect(await shop.readReport()).toContain("4713");
     expect((await shop.reportCommits()).slice(-oldReports.length)).toEqual(oldReports);
