@@ -1,6 +1,7 @@
 import { type Adoption, findCause, isSettledByGit } from "../../../core/drift/adopt/adoption.ts";
-import { isCommitted, restoreValues } from "../../../core/drift/disclosure/withheld-edits.ts";
+import { isCommitted } from "../../../core/drift/disclosure/withheld-edits.ts";
 import { isByProgram } from "../../../core/drift/edits.ts";
+import { restoreValues } from "../../../core/drift/proposals/candidates.ts";
 import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
 import {
   editIdentity,

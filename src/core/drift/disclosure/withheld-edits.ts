@@ -8,7 +8,6 @@ import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { kindKey, type ObjectRef } from "../../model/object/object-id.ts";
 import { findRenderedField } from "../adopt/built/render-comparison.ts";
 import type { Drift } from "../drift.ts";
-import type { ProposedDrift } from "../proposals/proposal.ts";
 
 /** What is needed to write a field into Git. */
 export type KeptDrift = Pick<
@@ -52,19 +51,6 @@ export function isCommitted(
 ): boolean {
   const edit = edits.find((each) => each.id === id);
   return edit?.drifts.every((drift) => findRenderedField(manifests, drift) === "already") === true;
-}
-
-/** A proposal's drifts with the values that the rule withheld. Empty if one is gone, or is a recognized secret. */
-export function restoreValues(
-  edits: readonly WithheldEdit[],
-  drifts: readonly ProposedDrift[],
-): readonly KeptDrift[] {
-  const restored = drifts.flatMap((drift): KeptDrift | readonly KeptDrift[] => {
-    if (drift.withheld === undefined) return drift;
-    const kept = drift.withheld === "withheld" && edits.find(({ id }) => id === drift.edit);
-    return kept ? (kept.drifts.find(({ path }) => path === drift.path) ?? []) : [];
-  });
-  return restored.length === drifts.length ? restored : [];
 }
 
 /** The edits that fit into the Secret, in their order. People's go first, and newer ones before older ones. */

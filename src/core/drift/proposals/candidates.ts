@@ -10,6 +10,7 @@ import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/document
 import { maskSecrets, maskSetItem, redactPath } from "../../report/documents/redaction.ts";
 import type { Unadoptable, UnadoptedReason } from "../adopt/adoption.ts";
 import type { DisclosureRule } from "../disclosure/rule.ts";
+import type { KeptDrift, WithheldEdit } from "../disclosure/withheld-edits.ts";
 import type { Drift } from "../drift.ts";
 import type { ProposedDrift } from "./proposal.ts";
 
@@ -108,4 +109,17 @@ export function withoutValues(drift: ProposedDrift, withheld: UnadoptedReason): 
   // In a set-type list, an item's path includes its value.
   const path = redactPath(maskSetItem(drift.path));
   return { ...otherFields, path, desired: undefined, live: undefined, withheld };
+}
+
+/** A proposal's drifts with the values that the rule withheld. Empty if one is gone, or is a recognized secret. */
+export function restoreValues(
+  edits: readonly WithheldEdit[],
+  drifts: readonly ProposedDrift[],
+): readonly KeptDrift[] {
+  const restored = drifts.flatMap((drift): KeptDrift | readonly KeptDrift[] => {
+    if (drift.withheld === undefined) return drift;
+    const kept = drift.withheld === "withheld" && edits.find(({ id }) => id === drift.edit);
+    return kept ? (kept.drifts.find(({ path }) => path === drift.path) ?? []) : [];
+  });
+  return restored.length === drifts.length ? restored : [];
 }

@@ -46,7 +46,7 @@ describe("nothing is left out:", () => {
   test("every label and annotation in the source is explained", () => {
     const keys = captures(source, /"((?:source\.)?lockstep\.dev\/[a-z-]+)"/g);
     // These are types of Secrets.
-    expect(keys.filter((key) => namesFoundBy(key).length === 0)).toEqual([
+    expect(keys.filter((key) => namesFoundBy(key).length === 0).toSorted()).toEqual([
       "lockstep.dev/edits",
       "lockstep.dev/revisions",
     ]);
