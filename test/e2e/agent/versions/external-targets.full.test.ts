@@ -109,7 +109,7 @@ describeReal("targets outside the cluster", () => {
       const patchOptions = { fieldManager: "kubectl-edit" };
       await admin().patch(
         settingsTarget(stack),
-        { merge: { data: { x: "edited-by-hand" } } },
+        { merge: { data: { x: "verbose" } } },
         patchOptions,
       );
       await passUntil(stack, "the edit is reverted", ({ drift }) => drift.length > 0);
@@ -117,7 +117,7 @@ describeReal("targets outside the cluster", () => {
       const { markdown, report, messages } = await readReportBranch(stack);
       expect([markdown, JSON.stringify(report)]).toEqual([
         expect.stringContaining("ExternalUnreachable"),
-        expect.stringContaining("edited-by-hand"),
+        expect.stringContaining("verbose"),
       ]);
       expect(kibanaBlockers(stack)).toEqual([expectedBlocker]);
       const written = await writesSince(stack, mark);
