@@ -4,13 +4,18 @@ import { KnownSecrets } from "./known-secrets.ts";
 /** It may be a word of any sentence, so it is withheld only where a message puts it in quotes. */
 const PLAIN_WORD = /^[A-Za-z][a-z]{0,13}\.?$/;
 
+const QUOTED_MAX = 1000;
+
 /** Removes withheld values from messages. A server, a kubelet or an operator often quotes what it rejects. */
 export class WithheldQuotes {
   #texts: ReadonlySet<string> = new Set();
   #known: KnownSecrets | undefined;
+  /** The texts that a message has quoted, newest last. An error outlasts the edit that it quotes. */
+  #quoted: readonly string[] = [];
 
-  /** @param texts All that is withheld at present. */
-  replace(texts: ReadonlySet<string>): void {
+  /** @param present All that is withheld at present. */
+  replace(present: ReadonlySet<string>): void {
+    const texts = new Set([...present, ...this.#quoted]);
     const isSame =
       texts.size === this.#texts.size && [...texts].every((each) => this.#texts.has(each));
     if (isSame) return;
@@ -23,6 +28,11 @@ export class WithheldQuotes {
   }
 
   mask(message: string): string {
-    return this.#known?.maskMessage(message, WITHHELD) ?? message;
+    const masked = this.#known?.maskMessage(message, WITHHELD) ?? message;
+    if (masked !== message) {
+      const found = [...this.#texts].filter((each) => message.includes(each));
+      this.#quoted = [...new Set([...this.#quoted, ...found])].slice(-QUOTED_MAX);
+    }
+    return masked;
   }
 }
