@@ -2,7 +2,7 @@ import { WITHHELD } from "../../model/base/credential-names.ts";
 import { KnownSecrets } from "./known-secrets.ts";
 
 /** It may be a word of any sentence, so it is withheld only where a message puts it in quotes. */
-const PLAIN_WORD = /^[A-Za-z][a-z]{0,13}\.?$/;
+const PLAIN_WORD = /^[A-Za-z][a-z]{0,12}\.?$/;
 
 const QUOTED_MAX = 1000;
 
