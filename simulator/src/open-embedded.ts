@@ -43,7 +43,7 @@ const JOIN_POLL_MS = 100;
  */
 export async function startOrJoinCluster(options: EmbeddedOptions): Promise<EmbeddedClusterHandle> {
   const kubeconfig = join(options.workDir, "kubeconfig");
-  for (const deadline = Date.now() + JOIN_MS_MAX; ; ) {
+  for (const deadline = Date.now() + JOIN_MS_MAX; ;) {
     try {
       return await startInThisProcess(options, kubeconfig);
     } catch (error) {

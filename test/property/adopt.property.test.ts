@@ -67,9 +67,9 @@ function isSkipJustified(outcome: string, { live }: AdoptableDrift, text: string
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
 }
 
-test("adopting writes exactly the live value, and changes no other line", () => {
+test("adopting writes exactly the live value, and changes no other line", async () => {
   const outcomeCounts = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.gen(), (draw) => {
       const text = drawYaml(draw);
       const manifests = manifestsOf(text);
@@ -108,8 +108,8 @@ test("adopting writes exactly the live value, and changes no other line", () => 
   expect((outcomeCounts.get("edited") ?? 0) / runCount).toBeGreaterThan(0.75);
 });
 
-test("with several edits of one file, exactly those reported as edited are applied", () => {
-  fc.assert(
+test("with several edits of one file, exactly those reported as edited are applied", async () => {
+  await fc.assert(
     fc.property(fc.gen(), (draw) => {
       const text = drawYaml(draw);
       const manifests = manifestsOf(text);
@@ -153,7 +153,7 @@ function withoutOverlaps(edits: readonly LiveEdit[]): readonly LiveEdit[] {
   );
 }
 
-test("a formatted path parses back to itself", () => {
+test("a formatted path parses back to itself", async () => {
   const scalar = fc.oneof(
     fc.string(),
     fc.integer(),
@@ -168,7 +168,7 @@ test("a formatted path parses back to itself", () => {
       .map((keys): PathElement => ({ kind: "key", keys: new Map(keys) })),
     scalar.map((value): PathElement => ({ kind: "value", value })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(element), (path) => {
       const parsedPath = parsePath(formatPath(path));
       expect(parsedPath === undefined ? undefined : formatPath(parsedPath)).toBe(formatPath(path));

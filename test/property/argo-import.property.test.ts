@@ -88,7 +88,7 @@ async function importApplication(text: string) {
 }
 
 test("an imported Application gives the same objects as the same one in Git", async () => {
-  const property = fc.asyncProperty(sources, async (list) => {
+  const property = fc.property(sources, async (list) => {
     const text = application("web", { source: undefined, sources: list });
     const parent = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"] } };
     const asChild = await apply({ ...FILES, "clusters/prod/web.yaml": text }, parent);

@@ -66,8 +66,8 @@ function edgeKey({ dependent, target }: Edge): string {
 }
 
 describe("buildGraph", () => {
-  test("does not depend on the order of the manifests", () => {
-    fc.assert(
+  test("does not depend on the order of the manifests", async () => {
+    await fc.assert(
       fc.property(manifestsInTwoOrders, ([generated, shuffled]) => {
         const first = graphOf(generated);
         const second = graphOf(shuffled);
@@ -79,8 +79,8 @@ describe("buildGraph", () => {
     );
   });
 
-  test("has one edge for each dependent and target, and none to itself", () => {
-    fc.assert(
+  test("has one edge for each dependent and target, and none to itself", async () => {
+    await fc.assert(
       fc.property(manifests, (generated) => {
         const { edges } = graphOf(generated);
         expect(new Set(edges.map(edgeKey)).size).toBe(edges.length);
@@ -91,8 +91,8 @@ describe("buildGraph", () => {
     );
   });
 
-  test("puts an object exactly one tier above its highest target, unless it is in a cycle", () => {
-    fc.assert(
+  test("puts an object exactly one tier above its highest target, unless it is in a cycle", async () => {
+    await fc.assert(
       fc.property(manifests, (generated) => {
         const graph = graphOf(generated);
         const edgePairs = gatingEdges(graph);
@@ -107,8 +107,8 @@ describe("buildGraph", () => {
     );
   });
 
-  test("exactly the objects in a cycle are `refused` (never written), and each reported cycle follows edges of the graph", () => {
-    fc.assert(
+  test("exactly the objects in a cycle are `refused` (never written), and each reported cycle follows edges of the graph", async () => {
+    await fc.assert(
       fc.property(manifests, (generated) => {
         const graph = graphOf(generated);
         const edgePairs = gatingEdges(graph);
@@ -155,8 +155,8 @@ function withSpec(generated: Manifest, spec: JsonObject): Manifest {
 }
 
 describe("unusual and large input", () => {
-  test("any `after` annotation parses to items or errors, and never throws", () => {
-    fc.assert(
+  test("any `after` annotation parses to items or errors, and never throws", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), (value) => {
         const { items, errors } = parseAfter({
           object: idFrom("ConfigMap/n/a"),
@@ -168,8 +168,8 @@ describe("unusual and large input", () => {
     );
   });
 
-  test("any JSON in a reference gives edges or problems, and never throws", () => {
-    fc.assert(
+  test("any JSON in a reference gives edges or problems, and never throws", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (first, second) => {
         const spec = {
           elasticsearchRef: first,

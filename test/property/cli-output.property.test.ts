@@ -118,8 +118,8 @@ function findHarmfulLines(lines: readonly string[]): readonly string[] {
 
 const TIMES = { nowMs: NOW_MS, startedAtMs: 0 };
 
-test("no control or invisible character reaches the output, whatever names and values are", () => {
-  fc.assert(
+test("no control or invisible character reaches the output, whatever names and values are", async () => {
+  await fc.assert(
     fc.property(stack, stack, (previous, next) => {
       const outputLines = [
         renderStatus({ stacks: [previous, next] }, view),
@@ -139,9 +139,9 @@ test("no control or invisible character reaches the output, whatever names and v
   );
 });
 
-test("with colours, the palette's codes are the only control characters", () => {
+test("with colours, the palette's codes are the only control characters", async () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
-  fc.assert(
+  await fc.assert(
     fc.property(stack, (status) => {
       // oxlint-disable-next-line no-control-regex -- the codes of the palette
       const colourCodePattern = /\u001B\[(?:31|32|33|2|1)m([^\u001B]*)\u001B\[0m/g;
@@ -151,20 +151,20 @@ test("with colours, the palette's codes are the only control characters", () => 
   );
 });
 
-test("JSON output parses back to the same document", () => {
-  fc.assert(
+test("JSON output parses back to the same document", async () => {
+  await fc.assert(
     fc.property(stack, (status) => {
       expect(JSON.parse(renderJson(status))).toEqual(JSON.parse(JSON.stringify(status)));
     }),
   );
 });
 
-test("a fitted line never exceeds the width, and ends in an ellipsis if it was truncated", () => {
+test("a fitted line never exceeds the width, and ends in an ellipsis if it was truncated", async () => {
   const span: fc.Arbitrary<StyledText> = fc.oneof(
     hostileString,
     hostileString.map((text) => ({ text, tone: "bad" as const })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(span, { maxLength: 4 }), fc.nat(40), (line: Line, columns) => {
       const fittedLine = paintLine(fitLine(line, columns), PLAIN);
       const fullLine = paintLine(line, PLAIN);
@@ -174,8 +174,8 @@ test("a fitted line never exceeds the width, and ends in an ellipsis if it was t
   );
 });
 
-test("the progress display fits in the terminal", () => {
-  fc.assert(
+test("the progress display fits in the terminal", async () => {
+  await fc.assert(
     fc.property(fc.array(stack, { maxLength: 3 }), fc.nat(80), fc.nat(12), (stacks, ...size) => {
       const [columns, rows] = size;
       const displayLines = progressFrame(stacks, { ...view, columns, rows });
@@ -187,13 +187,13 @@ test("the progress display fits in the terminal", () => {
   );
 });
 
-test("no command line makes the parser throw", () => {
+test("no command line makes the parser throw", async () => {
   const word = fc.oneof(
     hostileString,
     fc.constantFrom("run", "sync", "plan", "graph", "validate", "help", "--help", "--version"),
     fc.constantFrom("--one-pass", "--timeout", "10m", "--output", "json", "--stack=a", "--", "-x"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 5 }), (argv) => {
       const parsed = parseArguments(argv, "0.1.0");
       expect(parsed.ok || parsed.problems.length > 0).toBe(true);

@@ -22,7 +22,7 @@ const KEYS = [
 ];
 
 describe("the config parser", () => {
-  test("never throws on any text, and each problem has a location", () => {
+  test("never throws on any text, and each problem has a location", async () => {
     const piece = fc.constantFrom(
       ..."{}[]:,-&*!|>'\"#%@`?\n\t ab1".split(""),
       "stacks:",
@@ -30,7 +30,7 @@ describe("the config parser", () => {
       "<<: ",
       "name: x",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.string({ unit: "binary" }),
@@ -46,7 +46,7 @@ describe("the config parser", () => {
     );
   });
 
-  test("never throws on any JSON, and never quotes an input value in its errors", () => {
+  test("never throws on any JSON, and never quotes an input value in its errors", async () => {
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
         { depthSize: "small" },
@@ -59,7 +59,7 @@ describe("the config parser", () => {
         .array(fc.tuple(fc.constantFrom(...KEYS), tie("value")), { maxLength: 4 })
         .map((members) => Object.fromEntries(members)),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(value, (json) => {
         const parsed = parseConfig(JSON.stringify(json), "f");
         expect(JSON.stringify(parsed)).not.toContain("hunter2secret");
@@ -68,8 +68,8 @@ describe("the config parser", () => {
     );
   });
 
-  test("never throws when one character of a valid configuration is replaced by random text", () => {
-    fc.assert(
+  test("never throws when one character of a valid configuration is replaced by random text", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(MINIMAL_CONFIG.length),
         fc.string({ unit: "grapheme", maxLength: 3 }),
@@ -84,7 +84,7 @@ describe("the config parser", () => {
 });
 
 describe("the adapters can use every value that the core accepts", () => {
-  test("every accepted schedule is valid for node-cron", () => {
+  test("every accepted schedule is valid for node-cron", async () => {
     const field = fc
       .array(
         fc.constantFrom(
@@ -105,7 +105,7 @@ describe("the adapters can use every value that the core accepts", () => {
         { minLength: 1, maxLength: 4 },
       )
       .map((all) => all.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(
         // Only one field is random. With two, an error in either would reject the schedule and leave
         // the other field untested.
@@ -133,7 +133,7 @@ describe("the adapters can use every value that the core accepts", () => {
     }
   });
 
-  test("every accepted field manager pattern compiles as a regular expression", () => {
+  test("every accepted field manager pattern compiles as a regular expression", async () => {
     const piece = fc.constantFrom(
       ..."abz09.*+?^$|()[]{}\\-,/:= ".split(""),
       "(?:",
@@ -143,7 +143,7 @@ describe("the adapters can use every value that the core accepts", () => {
       "\\d",
       "\\-",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(piece, { minLength: 1, maxLength: 8 }).map((all) => all.join("")),
         (source) => {

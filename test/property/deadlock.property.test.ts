@@ -157,8 +157,8 @@ function openModelCluster(stackObjects: readonly ObjectRevisions[]): {
   };
 }
 
-test("an object reported as deadlocked is never written, and every permanent hold traces back to a deadlock or to a target that is not held", () => {
-  fc.assert(
+test("an object reported as deadlocked is never written, and every permanent hold traces back to a deadlock or to a target that is not held", async () => {
+  await fc.assert(
     fc.property(objectRevisions, (stackObjects) => {
       expect(runScenario(stackObjects)).toEqual({ falseDeadlocks: [], unexplained: [] });
     }),
@@ -207,7 +207,7 @@ function findUnexplained(
     ),
   );
   // Removes explained holds until no more can be removed.
-  for (let previousSize = -1; previousSize !== unexplainedHolds.size; ) {
+  for (let previousSize = -1; previousSize !== unexplainedHolds.size;) {
     previousSize = unexplainedHolds.size;
     for (const [key, blockers] of unexplainedHolds) {
       const isExplained = blockers.some(

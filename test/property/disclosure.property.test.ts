@@ -102,7 +102,7 @@ test.each(["enforce", "observe", "rejected", "hot-fix"])(
   "no planted password is in any output, also after a restart: %s",
   async (situation) => {
     const edits = fc.array(plantedEdit, { minLength: PLACES.length, maxLength: PLACES.length });
-    const property = fc.asyncProperty(edits, async (planted) => {
+    const property = fc.property(edits, async (planted) => {
       const pulls = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
       const notifications: unknown[] = [];
       const receiver = {

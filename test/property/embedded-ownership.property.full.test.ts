@@ -80,8 +80,8 @@ const WRITE: fc.Arbitrary<Write> = fc
 const HISTORY = fc.array(WRITE, { minLength: 1, maxLength: 8 });
 
 describe("merging and comparing values by their schema", () => {
-  test("a merge contains the whole configuration, and merging it again changes nothing", () => {
-    fc.assert(
+  test("a merge contains the whole configuration, and merging it again changes nothing", async () => {
+    await fc.assert(
       fc.property(SPEC, SPEC, (live, config) => {
         const merged = mergeValues({ spec: live }, { spec: config }, schema);
         expect(mergeValues(merged, { spec: config }, schema)).toEqual(merged);
@@ -94,8 +94,8 @@ describe("merging and comparing values by their schema", () => {
     );
   });
 
-  test("a merged list has each item once, and keeps the configuration's order", () => {
-    fc.assert(
+  test("a merged list has each item once, and keeps the configuration's order", async () => {
+    await fc.assert(
       fc.property(NAME_SET, NAME_SET, (live, config) => {
         const merged = mergeValues({ spec: { tags: live } }, { spec: { tags: config } }, schema);
         const tags = listAt(merged, "spec", "tags").map(String);
@@ -107,8 +107,8 @@ describe("merging and comparing values by their schema", () => {
     );
   });
 
-  test("swapping the sides of a comparison swaps added and removed paths", () => {
-    fc.assert(
+  test("swapping the sides of a comparison swaps added and removed paths", async () => {
+    await fc.assert(
       fc.property(SPEC, SPEC, (live, next) => {
         const [a, b] = [{ spec: live }, { spec: next }];
         const forward = compareValues(a, b, schema);
@@ -125,8 +125,8 @@ describe("merging and comparing values by their schema", () => {
     );
   });
 
-  test("removing all paths of an object leaves it empty", () => {
-    fc.assert(
+  test("removing all paths of an object leaves it empty", async () => {
+    await fc.assert(
       fc.property(SPEC, (spec) => {
         const object = { spec };
         expect(removePaths(object, allPaths(object, schema), schema)).toEqual({});
@@ -137,8 +137,8 @@ describe("merging and comparing values by their schema", () => {
 });
 
 describe("sequences of writes", () => {
-  test("an applier owns exactly what it applied last, and all of those fields exist", () => {
-    fc.assert(
+  test("an applier owns exactly what it applied last, and all of those fields exist", async () => {
+    await fc.assert(
       fc.property(HISTORY, WRITE, (history, lastWrite) => {
         if (lastWrite.apply === undefined) return;
         const { object } = runWrites(WIDGET, [...history, lastWrite]);
@@ -152,8 +152,8 @@ describe("sequences of writes", () => {
     );
   });
 
-  test("repeating an apply changes nothing, not even timestamps", () => {
-    fc.assert(
+  test("repeating an apply changes nothing, not even timestamps", async () => {
+    await fc.assert(
       fc.property(HISTORY, WRITE, (history, lastWrite) => {
         if (lastWrite.apply === undefined) return;
         const afterOneApply = runWrites(WIDGET, [...history, lastWrite]).object;
@@ -167,8 +167,8 @@ describe("sequences of writes", () => {
     );
   });
 
-  test("an update replaces the object, and the updater owns what it changed", () => {
-    fc.assert(
+  test("an update replaces the object, and the updater owns what it changed", async () => {
+    await fc.assert(
       fc.property(HISTORY, WRITE, (history, lastWrite) => {
         if (lastWrite.update === undefined) return;
         const before = runWrites(WIDGET, history).object;
@@ -191,8 +191,8 @@ describe("sequences of writes", () => {
     );
   });
 
-  test("managedFields entries are sorted as on the server, unique and not empty", () => {
-    fc.assert(
+  test("managedFields entries are sorted as on the server, unique and not empty", async () => {
+    await fc.assert(
       fc.property(HISTORY, (history) => {
         const { object } = runWrites(WIDGET, history);
         const entries = listAt(object, "metadata", "managedFields");

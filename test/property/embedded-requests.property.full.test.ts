@@ -23,8 +23,8 @@ const { value: json } = fc.letrec<{ value: Json; list: Json; object: Json }>((ti
 }));
 const key = fc.string({ unit: fc.constantFrom("a", "/", "~", "0", "1", "_") });
 
-test("a merge patch is idempotent, and adds no null to an object", () => {
-  fc.assert(
+test("a merge patch is idempotent, and adds no null to an object", async () => {
+  await fc.assert(
     fc.property(json, json, (target, patch) => {
       const patched = mergePatch(target, patch);
       const addsNoNull = !isJsonObject(patch) || hasNull(target) || !hasNull(patched);
@@ -33,8 +33,8 @@ test("a merge patch is idempotent, and adds no null to an object", () => {
   );
 });
 
-test("an empty merge patch changes nothing, and a patch without nulls merged into {} equals itself", () => {
-  fc.assert(
+test("an empty merge patch changes nothing, and a patch without nulls merged into {} equals itself", async () => {
+  await fc.assert(
     fc.property(fc.dictionary(key, json), (object) => {
       const isReproduced = hasNull(object) || isJsonEqual(mergePatch({}, object), object);
       return isReproduced && isJsonEqual(mergePatch(object, {}), object);
@@ -42,8 +42,8 @@ test("an empty merge patch changes nothing, and a patch without nulls merged int
   );
 });
 
-test("a JSON patch adds a value, and removing it restores the original", () => {
-  fc.assert(
+test("a JSON patch adds a value, and removing it restores the original", async () => {
+  await fc.assert(
     fc.property(fc.dictionary(key, json), key, json, (object, name, value) => {
       const withoutKey = Object.fromEntries(
         Object.entries(object).filter(([each]) => each !== name),
@@ -59,8 +59,8 @@ test("a JSON patch adds a value, and removing it restores the original", () => {
   );
 });
 
-test("moving an item of a list there and back changes nothing", () => {
-  fc.assert(
+test("moving an item of a list there and back changes nothing", async () => {
+  await fc.assert(
     fc.property(fc.array(json, { minLength: 1 }), fc.nat(), fc.nat(), (list, a, b) => {
       const from = `/list/${String(a % list.length)}`;
       const path = `/list/${String(b % list.length)}`;
@@ -73,7 +73,7 @@ test("moving an item of a list there and back changes nothing", () => {
   );
 });
 
-test("the JSON scanner rejects a string exactly when it is not JSON", () => {
+test("the JSON scanner rejects a string exactly when it is not JSON", async () => {
   const corruptedJson = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {
@@ -81,7 +81,7 @@ test("the JSON scanner rejects a string exactly when it is not JSON", () => {
       return text.slice(0, position) + token + text.slice(position);
     });
   const text = fc.oneof(fc.json(), fc.string({ unit: fc.constantFrom(...TOKENS) }), corruptedJson);
-  fc.assert(
+  await fc.assert(
     fc.property(text, (input) => {
       const { error } = scanJson(input, { withOffsets: false });
       return (error === undefined) === isJson(input);

@@ -89,8 +89,8 @@ const schemaWithTwoValues = fc
     fc.tuple(fc.constant(schema), matchingValue(schema, 0), matchingValue(schema, 0)),
   );
 
-test("decoding an object with its schema is idempotent", () => {
-  fc.assert(
+test("decoding an object with its schema is idempotent", async () => {
+  await fc.assert(
     fc.property(schemaWithTwoValues, ([schema, value]) => {
       const firstDecode = decodeObject(isJsonObject(value) ? value : {}, schema);
       if (firstDecode.decodeError !== undefined) return;
@@ -102,8 +102,8 @@ test("decoding an object with its schema is idempotent", () => {
   );
 });
 
-test("a strategic merge patch gives an object or an API error, and an empty one changes nothing", () => {
-  fc.assert(
+test("a strategic merge patch gives an object or an API error, and an empty one changes nothing", async () => {
+  await fc.assert(
     fc.property(schemaWithTwoValues, ([schema, live, patch]) => {
       if (!isJsonObject(live) || !isJsonObject(patch)) return;
       const { object, decodeError } = decodeObject(live, schema);
@@ -123,8 +123,8 @@ function outcomeOf(run: () => Json): "object" | "api-error" | "unexpected" {
   }
 }
 
-test("defaulting is idempotent, and validation never throws", () => {
-  fc.assert(
+test("defaulting is idempotent, and validation never throws", async () => {
+  await fc.assert(
     fc.property(matchingValue(CRD_SCHEMA, 0), (value) => {
       const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD_SCHEMA);
       const defaulted = fillDefaults(object, CRD_SCHEMA);

@@ -52,8 +52,8 @@ function applyStep(
   if (kind === "remove") store.remove(locationOf(key));
 }
 
-test("a reopened store has the same state after any sequence of writes", () => {
-  fc.assert(
+test("a reopened store has the same state after any sequence of writes", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const folder = newFolder();
       const inMemory = openTestStore();
@@ -76,8 +76,8 @@ test("a reopened store has the same state after any sequence of writes", () => {
   );
 });
 
-test("a list at an old revision never changes, and the store has one change per later revision", () => {
-  fc.assert(
+test("a list at an old revision never changes, and the store has one change per later revision", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const store = openTestStore();
       const snapshots: { revision: number; list: string }[] = [];

@@ -45,8 +45,8 @@ function fieldsV1Text(set: FieldSet): string {
 }
 
 describe("field sets", () => {
-  test("formatting and parsing round-trip, and the text is canonical", () => {
-    fc.assert(
+  test("formatting and parsing round-trip, and the text is canonical", async () => {
+    await fc.assert(
       fc.property(paths, (list) => {
         const set = fieldSetOf(list);
         const parsed = parseFieldSet(formatFieldSet(set));
@@ -57,8 +57,8 @@ describe("field sets", () => {
     );
   });
 
-  test("union, difference and intersection contain the expected paths", () => {
-    fc.assert(
+  test("union, difference and intersection contain the expected paths", async () => {
+    await fc.assert(
       fc.property(paths, paths, (left, right) => {
         const [a, b] = [fieldSetOf(left), fieldSetOf(right)];
         const allPaths = [...left, ...right];
@@ -75,8 +75,8 @@ describe("field sets", () => {
     );
   });
 
-  test("different path elements of one kind are formatted differently, and text is ordered by UTF-8 bytes", () => {
-    fc.assert(
+  test("different path elements of one kind are formatted differently, and text is ordered by UTF-8 bytes", async () => {
+    await fc.assert(
       fc.property(element, element, (a, b) => {
         const isSame = compareElements(a, b) === 0;
         fc.pre(a.kind === b.kind);
@@ -85,7 +85,7 @@ describe("field sets", () => {
         expect(Math.sign(compareElements(a, b))).toBe(-Math.sign(compareElements(b, a)) + 0);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme" }), fc.string({ unit: "grapheme" }), (a, b) => {
         expect(Math.sign(compareText(a, b))).toBe(
           Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))),
@@ -94,8 +94,8 @@ describe("field sets", () => {
     );
   });
 
-  test("parsing never throws on any JSON", () => {
-    fc.assert(
+  test("parsing never throws on any JSON", async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), fc.string(), (randomFields, key) => {
         const json: unknown = JSON.parse(
           JSON.stringify({ ...randomFields, [`k:${key}`]: {}, [`v:${key}`]: {} }),

@@ -51,8 +51,8 @@ function maxPerWindow(times: readonly number[], windowMs: number): number {
   );
 }
 
-test("the number of reverts per window never exceeds four times the budget, plus the four that `onBudget: slow` allows", () => {
-  fc.assert(
+test("the number of reverts per window never exceeds four times the budget, plus the four that `onBudget: slow` allows", async () => {
+  await fc.assert(
     fc.property(foreignChanges, rules, (changes, fightRules) => {
       const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, fightRules);
       // Once the budget is spent, `onBudget: slow` waits 1, 2 and 5 minutes between reverts, so at most
@@ -63,8 +63,8 @@ test("the number of reverts per window never exceeds four times the budget, plus
   );
 });
 
-test("with `onBudget: slow`, every foreign change is still reverted within half a window", () => {
-  fc.assert(
+test("with `onBudget: slow`, every foreign change is still reverted within half a window", async () => {
+  await fc.assert(
     fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
       const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
       for (const { atMs } of changes) {
@@ -76,8 +76,8 @@ test("with `onBudget: slow`, every foreign change is still reverted within half 
   );
 });
 
-test("an object stops being contested within one window of its last revert", () => {
-  fc.assert(
+test("an object stops being contested within one window of its last revert", async () => {
+  await fc.assert(
     fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
       const { contestedSpans, revertTimesMs } = simulateFight(changes, 24 * HOUR_MS, {
         ...FIGHT_RULES,

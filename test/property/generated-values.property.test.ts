@@ -154,7 +154,7 @@ async function play(first, steps, counts: Record<string, number>): Promise<void>
 test("after a commit, a field has Git's text with its first random values, or is held; an unrelated commit does neither", async () => {
   const counts: Record<string, number> = {};
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc
         .array(part, { minLength: 2, maxLength: 6 })
         .filter((parts) => parts.some((each) => each.call !== null)),
@@ -175,9 +175,9 @@ test.each([
   ["json", fc.oneof(fc.integer(), fc.boolean(), fc.string())],
 ])(
   "a value with the encoding %s is the same after it is decoded and encoded",
-  (encoding, values) => {
+  async (encoding, values) => {
     const field = { path: [], encoding };
-    fc.assert(
+    await fc.assert(
       fc.property(values, (value) => {
         expect(encodeValue(field, decodeValue(field, value))).toBe(value);
       }),

@@ -100,7 +100,7 @@ function parseCondition(text: string): Expression {
 }
 
 describe("health", () => {
-  test("never throws on any JSON, and gives a message whenever an object is not ready", () => {
+  test("never throws on any JSON, and gives a message whenever an object is not ready", async () => {
     const healthInput = fc.record({
       object: body,
       pods: fc.array(body, { maxLength: 2 }),
@@ -120,7 +120,7 @@ describe("health", () => {
       ),
     });
     const options = { paths: new Map(), trust: "pods" } as const;
-    fc.assert(
+    await fc.assert(
       fc.property(healthInput, (generated) => {
         const verdict = assessHealth(generated);
         fingerprintProgress(generated, options);
@@ -131,7 +131,7 @@ describe("health", () => {
     );
   });
 
-  test("a condition on missing fields always evaluates to unknown", () => {
+  test("a condition on missing fields always evaluates to unknown", async () => {
     const emptyObject = { apiVersion: "example.com/v1", kind: "Thing", metadata: {} };
     const operators = fc.constantFrom("==", "!=", "<", "<=", ">", ">=");
     const leaf = fc.tuple(
@@ -148,7 +148,7 @@ describe("health", () => {
           .map(([left, logicalOperator, right]) => `(${left} ${logicalOperator} ${right})`),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(text, (generated) => {
         const parsed = parseExpression(generated);
         // Only expressions that are nested too deeply are rejected.
@@ -159,7 +159,7 @@ describe("health", () => {
     );
   });
 
-  test("the expression parser never throws, and its result can be evaluated on any JSON", () => {
+  test("the expression parser never throws, and its result can be evaluated on any JSON", async () => {
     const piece = fc.constantFrom(
       ..."()[]!=<>&|.\"' \n-_a1é".split(""),
       "exists(",
@@ -174,7 +174,7 @@ describe("health", () => {
       fc.string({ unit: "binary" }),
       fc.array(piece, { maxLength: 40 }).map((all) => all.join("")),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, value, (generated, object) => {
         const parsed = parseExpression(generated);
         const description = parsed.ok

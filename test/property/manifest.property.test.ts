@@ -21,8 +21,8 @@ const yamlLike = fc.array(piece, { maxLength: 25 }).map((pieces) => pieces.join(
 const anyText = fc.oneof(yamlLike, fc.string({ unit: "binary", maxLength: 60 }), fc.json());
 
 describe("reading arbitrary files", () => {
-  test("parseFile gives a location for each problem", () => {
-    fc.assert(
+  test("parseFile gives a location for each problem", async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text: `kind: ${text}` });
         const locations = parsed.ok ? [] : parsed.problems.map(({ where }) => where);
@@ -32,10 +32,10 @@ describe("reading arbitrary files", () => {
     );
   });
 
-  test("a top-level key in the wrong letter case is reported with the correct spelling", () => {
+  test("a top-level key in the wrong letter case is reported with the correct spelling", async () => {
     const keys = ["apiVersion", "kind", "metadata"] as const;
     const mixedCaseKeys = fc.tuple(...keys.map((key) => fc.mixedCase(fc.constant(key))));
-    fc.assert(
+    await fc.assert(
       fc.property(mixedCaseKeys, ([apiVersion = "", kind = "", metadata = ""]) => {
         const text = `${apiVersion}: v1\n${kind}: A\n${metadata}: {name: a}\n`;
         const parsed = parseFile({ path: "f.yaml", text });
@@ -50,8 +50,8 @@ describe("reading arbitrary files", () => {
     );
   });
 
-  test("a file is read, reported as skipped or rejected, but never silently dropped", () => {
-    fc.assert(
+  test("a file is read, reported as skipped or rejected, but never silently dropped", async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });
         const outputs = parsed.ok
@@ -63,8 +63,8 @@ describe("reading arbitrary files", () => {
     );
   });
 
-  test("parseYaml returns only JSON values", () => {
-    fc.assert(
+  test("parseYaml returns only JSON values", async () => {
+    await fc.assert(
       fc.property(anyText, (text) => {
         for (const { value } of parseYaml(text)) {
           expect(JSON.parse(JSON.stringify(value))).toEqual(value);
@@ -74,7 +74,7 @@ describe("reading arbitrary files", () => {
     );
   });
 
-  test("selectFiles selects only files of the tree, whatever the ignore file, kustomization and symlinks contain", () => {
+  test("selectFiles selects only files of the tree, whatever the ignore file, kustomization and symlinks contain", async () => {
     const path = fc.constantFrom(
       "a.yaml",
       "b/a.yaml",
@@ -83,7 +83,7 @@ describe("reading arbitrary files", () => {
       "b/link.yaml",
       "b c/[x].yml",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(path),
         fc.string({ unit: "grapheme" }),
@@ -117,8 +117,8 @@ describe("reading arbitrary files", () => {
   });
 });
 
-test("JSON text has the same value when parsed as YAML", () => {
-  fc.assert(
+test("JSON text has the same value when parsed as YAML", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), fc.constantFrom(0, 2, "\t"), (json, indent) => {
       const text = JSON.stringify(json, null, indent);
       // Integers that need more than 53 bits are refused.
@@ -131,8 +131,8 @@ test("JSON text has the same value when parsed as YAML", () => {
   );
 });
 
-test("base64Of agrees with Node", () => {
-  fc.assert(
+test("base64Of agrees with Node", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), (text) => {
       expect(base64Of(text)).toBe(Buffer.from(text, "utf8").toString("base64"));
     }),
@@ -154,7 +154,7 @@ const parsedManifest: fc.Arbitrary<ParsedManifest> = fc
     location: { file, line, column: 1 },
   }));
 
-test("the desired state does not depend on the order of files", () => {
+test("the desired state does not depend on the order of files", async () => {
   const manifestList = fc.uniqueArray(parsedManifest, {
     maxLength: 6,
     selector: ({ location }) => `${location.file}:${String(location.line)}`,
@@ -173,7 +173,7 @@ test("the desired state does not depend on the order of files", () => {
     scopeOf: () => undefined,
     ownObjects: new Set<never>(),
   };
-  fc.assert(
+  await fc.assert(
     fc.property(manifestsInTwoOrders, ([manifests, reordered]) => {
       expect(assembleManifests(reordered, options)).toEqual(assembleManifests(manifests, options));
     }),

@@ -19,8 +19,8 @@ const surroundingText = fc.string({
   maxLength: 30,
 });
 
-test("a URL's user and password are masked wherever the URL appears", () => {
-  fc.assert(
+test("a URL's user and password are masked wherever the URL appears", async () => {
+  await fc.assert(
     fc.property(
       fc.tuple(token, token),
       fc.tuple(surroundingText, surroundingText),
@@ -35,8 +35,8 @@ test("a URL's user and password are masked wherever the URL appears", () => {
   );
 });
 
-test("a token that the caller lists is masked in plain text, URL-encoded, and in a Basic header", () => {
-  fc.assert(
+test("a token that the caller lists is masked in plain text, URL-encoded, and in a Basic header", async () => {
+  await fc.assert(
     fc.property(token, surroundingText, surroundingText, (secret, before, after) => {
       const basic = Buffer.from(secret).toString("base64");
       const text = `${before}${secret}${after} ${encodeURIComponent(secret)} Basic ${basic}`;
@@ -67,8 +67,8 @@ test("text without credentials stays as it is", () => {
   }
 });
 
-test("the error for an invalid URL never shows its credentials", () => {
-  fc.assert(
+test("the error for an invalid URL never shows its credentials", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom("https", "http", "ssh", "git", "ftp"), token, (scheme, secret) => {
       const url = `${scheme}://bot:${secret}@host.example/shop.git`;
       expect(thrownMessageOf(() => parseRepositoryUrl(url, "/"))).not.toContain(secret);

@@ -157,16 +157,16 @@ function expectedFieldsAfterTransfer(
 }
 
 describe("drift and its revert, on a model of the API server", () => {
-  test("an object that only Lockstep wrote has no drift", () => {
-    fc.assert(
+  test("an object that only Lockstep wrote has no drift", async () => {
+    await fc.assert(
       fc.property(tree, (desired) => {
         expect(detectDrift(applyAs("lockstep", {}, desired), desired).found).toEqual([]);
       }),
     );
   });
 
-  test("the ownership transfer removes exactly the moved paths from foreign entries, and every path keeps an owner", () => {
-    fc.assert(
+  test("the ownership transfer removes exactly the moved paths from foreign entries, and every path keeps an owner", async () => {
+    await fc.assert(
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
         const drifts = detectDrift(live, desired).found;
@@ -185,8 +185,8 @@ describe("drift and its revert, on a model of the API server", () => {
     );
   });
 
-  test("transfer and apply restore the desired object after any foreign writes, and leave no drift", () => {
-    fc.assert(
+  test("transfer and apply restore the desired object after any foreign writes, and leave no drift", async () => {
+    await fc.assert(
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
         const reverted = applyAs(

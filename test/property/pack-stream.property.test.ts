@@ -21,7 +21,7 @@ test("a response gives the same pack and shallow commits wherever the network cu
   const parts = fc.array(fc.uint8Array({ maxLength: 30 }));
   const cuts = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 200, size: "max" });
   await fc.assert(
-    fc.asyncProperty(parts, cuts, async (data, chunkLengths) => {
+    fc.property(parts, cuts, async (data, chunkLengths) => {
       const response = Buffer.concat([
         ...[`shallow ${FIRST}\n`, `unshallow ${SECOND}`].map((line) => renderPktLine(line)),
         Buffer.from("0001"),

@@ -88,8 +88,8 @@ function snapshotOptionsOf(cases: readonly ObjectCase[]): SnapshotOptions {
 }
 
 describe("planPass", () => {
-  test("the plan and its queries do not depend on the order of the manifests", () => {
-    fc.assert(
+  test("the plan and its queries do not depend on the order of the manifests", async () => {
+    await fc.assert(
       fc.property(objectCases, fc.nat(), (cases, rotation) => {
         const options = snapshotOptionsOf(cases);
         const pivot = rotation % cases.length;
@@ -108,8 +108,8 @@ describe("planPass", () => {
     );
   });
 
-  test("no query is sent twice in one pass", () => {
-    fc.assert(
+  test("no query is sent twice in one pass", async () => {
+    await fc.assert(
       fc.property(objectCases, (cases) => {
         const { queries } = planWithQueryResults(snapshotOf(snapshotOptionsOf(cases)));
         expect(queries).toEqual([...new Set(queries)]);
@@ -118,8 +118,8 @@ describe("planPass", () => {
     );
   });
 
-  test("after a pass whose writes all succeeded, the next one has no queries and no writes", () => {
-    fc.assert(
+  test("after a pass whose writes all succeeded, the next one has no queries and no writes", async () => {
+    await fc.assert(
       fc.property(objectCases, (cases) => {
         const options = snapshotOptionsOf(cases);
         const first = planWithQueryResults(snapshotOf(options));

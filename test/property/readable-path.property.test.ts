@@ -12,8 +12,8 @@ const step = fc.oneof(
 );
 const path: fc.Arbitrary<FieldPath> = fc.array(step, { minLength: 1, maxLength: 4 });
 
-test("different field paths have different readable forms", () => {
-  fc.assert(
+test("different field paths have different readable forms", async () => {
+  await fc.assert(
     fc.property(path, path, (a, b) => {
       const [left, right] = [formatPath(a), formatPath(b)];
       expect(readablePath(left) === readablePath(right)).toBe(left === right);

@@ -61,9 +61,9 @@ const DRIFT_DEFAULTS = {
   sharedWith: [],
 } as const;
 
-test("no output contains a Secret's value", () => {
+test("no output contains a Secret's value", async () => {
   const id = { group: "", kind: "Secret", namespace: "shop", name: "db" };
-  fc.assert(
+  await fc.assert(
     fc.property(
       secretPath,
       secretJson,
@@ -83,10 +83,10 @@ test("no output contains a Secret's value", () => {
   );
 });
 
-test("no output contains a URL's credentials", () => {
+test("no output contains a URL's credentials", async () => {
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
   const user = fc.stringMatching(/^[A-Za-z0-9._~!$&()*+,;=:@-]{0,20}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(user, fc.string(), fc.string(), (userName, before, after) => {
       const live = `${before} https://${userName}${SECRET}@git.example/${after}`;
       const drift = {
@@ -108,9 +108,9 @@ const driftFields = fc.uniqueArray(
   { maxLength: 6, selector: (each) => JSON.stringify(each) },
 );
 
-test("a report matches its schema, does not depend on the order of detection, and is not committed again for the same drifts", () => {
+test("a report matches its schema, does not depend on the order of detection, and is not committed again for the same drifts", async () => {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
-  fc.assert(
+  await fc.assert(
     fc.property(driftFields, (fieldChanges) => {
       const drifts = fieldChanges.map((each) =>
         describeDrift(

@@ -40,8 +40,8 @@ const manifest = fc.record(
   { requiredKeys: ["id", "apiVersion", "body", "location"] },
 );
 
-test("objects decode to what was encoded", () => {
-  fc.assert(
+test("objects decode to what was encoded", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(manifest, text), { maxLength: 6 }), (rows) => {
       const group = { manifests: rows.map(([each]) => each), appliedAt: rows.map(([, at]) => at) };
       expect(decodeObjects(encodeObjects(group))).toEqual(group);
@@ -50,7 +50,7 @@ test("objects decode to what was encoded", () => {
   );
 });
 
-test("details and declarations decode to what was encoded", () => {
+test("details and declarations decode to what was encoded", async () => {
   const optional = { requiredKeys: [] };
   const details = fc.record({
     desired: fc.record({ skipped: textSet, hasChildren: fc.boolean() }, optional),
@@ -66,7 +66,7 @@ test("details and declarations decode to what was encoded", () => {
       nil: undefined,
     }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(details, fc.option(declarations, { nil: undefined }), (checkout, declared) => {
       expect(decodeDetails(encodeDetails(checkout))).toEqual(checkout);
       expect(decodeDeclarations(encodeDeclarations(declared))).toEqual(declared);
@@ -80,9 +80,9 @@ function configMap(index: number, file: number): Manifest {
   return { id, apiVersion: "v1", body: {}, location: { file: `${file}.yaml`, line: 1, column: 1 } };
 }
 
-test("each object is in one group, and adding an object changes no group but the one that it joins", () => {
+test("each object is in one group, and adding an object changes no group but the one that it joins", async () => {
   const files = fc.array(fc.nat(20), { minLength: 1, maxLength: 100, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(files, (fileOfObject) => {
       const placed = fileOfObject.map((file, index) => ({
         ...placeManifest(configMap(index, file)),

@@ -173,8 +173,8 @@ function findViolations(
 describe("the version skew rule in a small model", () => {
   const scenario = fc.array(modelEvent, { minLength: 20, maxLength: 60 });
 
-  test("no write by the agent puts a dependent's version above its target's lowest version", () => {
-    fc.assert(
+  test("no write by the agent puts a dependent's version above its target's lowest version", async () => {
+    await fc.assert(
       fc.property(modelFactory, scenario, (createModel, events) => {
         const model = createModel();
         const skewViolations: string[] = [];
@@ -187,8 +187,8 @@ describe("the version skew rule in a small model", () => {
     );
   });
 
-  test("every stack converges after a final commit with compatible versions", () => {
-    fc.assert(
+  test("every stack converges after a final commit with compatible versions", async () => {
+    await fc.assert(
       fc.property(
         modelFactory,
         scenario,

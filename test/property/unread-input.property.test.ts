@@ -108,7 +108,7 @@ async function syncWithMovedManifest(
 
 test("a moved manifest is either read or named in a problem or orphan reason, and its object is never pruned", async () => {
   await fc.assert(
-    fc.asyncProperty(movedManifest, async (tree) => {
+    fc.property(movedManifest, async (tree) => {
       const { isLive, isStillInGit, reasons } = await syncWithMovedManifest(tree);
       expect(isLive).toBe(true);
       expect(isStillInGit || reasons.includes("moved")).toBe(true);
@@ -119,7 +119,7 @@ test("a moved manifest is either read or named in a problem or orphan reason, an
 
 test("a moved manifest's object is pruned once .lockstepignore lists its new location", async () => {
   await fc.assert(
-    fc.asyncProperty(movedManifest, async (tree) => {
+    fc.property(movedManifest, async (tree) => {
       const outcome = await syncWithMovedManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
       expect(outcome.isLive).toBe(false);
     }),

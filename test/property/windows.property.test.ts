@@ -115,7 +115,7 @@ function configOf(generated: RandomWindow, zone: string): DeploymentWindow {
   };
 }
 
-test("the calendar's verdict and next opening time match a brute-force search in steps of 15 minutes", () => {
+test("the calendar's verdict and next opening time match a brute-force search in steps of 15 minutes", async () => {
   const scenario = fc.record({
     zoneAndDate: fc.constantFrom(...ZONES_AND_DATES),
     randomWindows: fc.array(randomWindow, { minLength: 1, maxLength: 4 }),
@@ -124,7 +124,7 @@ test("the calendar's verdict and next opening time match a brute-force search in
     offsetInTickMs: fc.constantFrom(0, TICK_MS - 1),
     hasOverrideTrailer: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       scenario,
       ({ zoneAndDate: [zone, date], randomWindows, ticks, offsetInTickMs, hasOverrideTrailer }) => {

@@ -16,12 +16,12 @@ const { values } = fc.letrec((tie) => ({
   ),
 }));
 
-test("any Helm values come back from the files of init as they were", () => {
+test("any Helm values come back from the files of init as they were", async () => {
   const property = fc.property(values, (each) => {
     const settings = { name: "shop", source: { url: "." }, helm: { values: each } };
     const { text, withheld } = renderFiles("a.yaml", {}, { stacks: [{ settings, notes: [] }] });
     const file = withheld && { path: withheld.path, text: { ok: true, value: withheld.text } };
     expect(parseConfigWith(file, text, "a.yaml").value?.config.stacks[0].helm.values).toEqual(each);
   });
-  fc.assert(property, propertyRuns(1_000, { sample: 50 }));
+  await fc.assert(property, propertyRuns(1_000, { sample: 50 }));
 });

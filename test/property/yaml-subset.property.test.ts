@@ -76,8 +76,8 @@ function summarize(documents: Iterable<YamlDocument | undefined>): unknown {
   }));
 }
 
-it("the fast YAML parser agrees with the full parser on values, positions and validity, with or without typos", () => {
-  fc.assert(
+it("the fast YAML parser agrees with the full parser on values, positions and validity, with or without typos", async () => {
+  await fc.assert(
     fc.property(
       fc.array(documentText, { minLength: 1, maxLength: 3 }),
       fc.array(typo, { maxLength: 3 }),

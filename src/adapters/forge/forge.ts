@@ -7,11 +7,7 @@ import type { ForgeClient } from "./client.ts";
 import { type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
 type Operation =
-  | "findPullRequest"
-  | "addLabels"
-  | "closePullRequest"
-  | "setCommitStatus"
-  | "findCommitStatus";
+  "findPullRequest" | "addLabels" | "closePullRequest" | "setCommitStatus" | "findCommitStatus";
 
 /** What differs between the APIs of forges, for one repository. Paths are from the API's base URL. */
 export interface Dialect

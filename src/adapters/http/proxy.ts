@@ -1,6 +1,4 @@
-import { X509Certificate } from "node:crypto";
 import { BlockList, isIP } from "node:net";
-import { checkServerIdentity, type PeerCertificate } from "node:tls";
 import { type buildConnector, type Dispatcher, Pool, ProxyAgent } from "undici";
 
 /** The proxy setting is not a usable URL. The message omits the value, which may hold a password. */
@@ -59,21 +57,13 @@ export function openPool(
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {
-  const connect = { ...options.connect, checkServerIdentity: checkIdentity };
-  if (!isProxied(origin, settings)) return new Pool(origin.origin, { ...options, connect });
+  // The callers rely on a connection for each request, so that a silent or aborted one affects no other.
+  const connect = { ...options.connect, allowH2: false };
+  const pool = { ...options, allowH2: false, connect };
+  if (!isProxied(origin, settings)) return new Pool(origin.origin, pool);
   const url = parseProxy(settings.proxy ?? "");
   if (url === undefined) throw new InvalidProxyError();
-  return new ProxyAgent({ ...options, uri: url.href, requestTls: connect });
-}
-
-/**
- * Node 22.23 and 24.17 refuse every certificate for an IPv6 address, such as the API server's in an
- * IPv6 cluster. Source: issue 64144 of github.com/nodejs/node.
- */
-function checkIdentity(host: string, certificate: PeerCertificate): Error | undefined {
-  const isMatch =
-    isIP(host) === 6 && new X509Certificate(certificate.raw).checkIP(host) !== undefined;
-  return isMatch ? undefined : checkServerIdentity(host, certificate);
+  return new ProxyAgent({ ...pool, uri: url.href, requestTls: connect });
 }
 
 function isInRange(address: string, range: string): boolean {

@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "@prometheus-io/client";
 import type {
   InternalErrorMetrics,
   MetricsPort,

@@ -8,8 +8,7 @@ import { type UnknownResult, unknownResultWithGitErrors, withDefaultNamespace } 
 
 /** The consumers of a Secret or ConfigMap in one stack, or the reason why Git cannot be read. */
 export type ConsumersResult =
-  | { readonly kind: "known"; readonly consumers: StackConsumers }
-  | UnknownResult;
+  { readonly kind: "known"; readonly consumers: StackConsumers } | UnknownResult;
 
 /**
  * Finds the stack's workloads that use a Secret or ConfigMap, and whether a change to it restarts

@@ -15,12 +15,7 @@ const PLANNED_CHILDREN_MAX = 100;
 
 /** Why a stack has no plan, or may not follow it. */
 export type ResumeCaveat =
-  | "suspended"
-  | "rolled-back"
-  | "rollback-may-end"
-  | "manual"
-  | "removed"
-  | "unplanned";
+  "suspended" | "rolled-back" | "rollback-may-end" | "manual" | "removed" | "unplanned";
 
 export interface ResumePlan {
   readonly plans: readonly StackStatus[];

@@ -31,8 +31,7 @@ export interface Proposal extends Pick<ProposalChange, "base" | "files"> {
 
 /** The state of a branch's pull request, as last read from the forge. */
 export type KnownPullRequest =
-  | { readonly state: "none" }
-  | Pick<PullRequest, "state" | "number" | "url">;
+  { readonly state: "none" } | Pick<PullRequest, "state" | "number" | "url">;
 
 type Goal =
   | { readonly kind: "watch"; readonly key: "" }

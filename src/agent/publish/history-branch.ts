@@ -45,7 +45,7 @@ export class HistoryBranch {
     const lastPage = await this.#readLastPage();
     let lines = parseRollouts(lastPage.json);
     let records = mergeRollouts(lines);
-    for (let unreadPages = lastPage.number - 1; unreadPages > 0 && records.length < limit; ) {
+    for (let unreadPages = lastPage.number - 1; unreadPages > 0 && records.length < limit;) {
       const neededPages = Math.ceil((limit - records.length) / PAGE_LINES_MAX);
       const length = Math.min(neededPages, unreadPages, READ_PAGES_MAX);
       unreadPages -= length;

@@ -18,8 +18,7 @@ export interface LoadedRevision extends RenderedInputs, Pick<RevisionEntry, "com
 }
 
 export type LoadResult =
-  | { readonly ok: true; readonly value: LoadedRevision }
-  | Extract<CheckOutResult, { ok: false }>;
+  { readonly ok: true; readonly value: LoadedRevision } | Extract<CheckOutResult, { ok: false }>;
 
 /** Where a render of the stack reads and writes with its present settings. */
 export function locationOf(config: StackConfig): LoadedRevision["location"] {

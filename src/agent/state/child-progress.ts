@@ -38,7 +38,7 @@ export async function isStatusOfTip(
 ): Promise<boolean> {
   if (ownStatus.tip === tip) return true;
   let status = ownStatus;
-  for (let { parent } = setup.config; parent?.sharesCommit === true; ) {
+  for (let { parent } = setup.config; parent?.sharesCommit === true;) {
     const { status: parentStatus } = await readStoredStatus(setup, parent.name);
     if (!parentAgreesOnSync(parentStatus, status)) return false;
     status = parentStatus;

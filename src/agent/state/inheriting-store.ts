@@ -198,7 +198,7 @@ export class InheritingStateStore extends StateStore {
     // A request counts once this stack has rendered its commit. Where a parent and its child follow
     // different repositories or refs, the parent is checked instead.
     let stackToCompare: StackConfig = config;
-    for (let stack = config; ; ) {
+    for (let stack = config; ;) {
       const content = stack === config ? this.#lastKnownState : this.#contentOf(stack.name);
       if (content && this.isApprovedBy(content, stackToCompare)) approvals.push(content);
       const above = stacks.current.get(stack.parent?.name ?? "");

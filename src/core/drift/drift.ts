@@ -14,14 +14,7 @@ export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned"
  * a fight delays or stops the revert. `open`: not reverted yet. `hotfix`: kept as a hot-fix.
  */
 export type DriftAction =
-  | "reverted"
-  | "observed"
-  | "ignored"
-  | "skipped"
-  | "contested"
-  | "failed"
-  | "open"
-  | "hotfix";
+  "reverted" | "observed" | "ignored" | "skipped" | "contested" | "failed" | "open" | "hotfix";
 
 /** The `rule` of a drift left over from an ended hot-fix. */
 export const HOTFIX_RULE = "hot-fix";

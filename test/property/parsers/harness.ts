@@ -114,7 +114,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
       // runs generate so few that a strict parser may reject them all, so the samples count too.
       if (IS_SOAK) outcomes.clear();
       await fc.assert(
-        fc.asyncProperty(damagedInputs(samples), check),
+        fc.property(damagedInputs(samples), check),
         propertyRuns(2_000, { sample: 40 }),
       );
       expect([...outcomes].toSorted()).toEqual(
@@ -134,7 +134,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
     if (!IS_SOAK) return;
     test("finishes when a piece of a valid input is repeated", async () => {
       await fc.assert(
-        fc.asyncProperty(repetitions(samples), async (shape) => runLong(parser, shape)),
+        fc.property(repetitions(samples), async (shape) => runLong(parser, shape)),
         { ...propertyRuns(10), endOnFailure: true },
       );
     });

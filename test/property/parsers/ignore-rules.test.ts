@@ -18,8 +18,8 @@ const path = fc
   .array(fc.constantFrom("a", "b", "ab", "c"), { minLength: 1, maxLength: 5 })
   .map((names) => names.join("/"));
 
-test("an ignore file matches what the `ignore` package matches", () => {
-  fc.assert(
+test("an ignore file matches what the `ignore` package matches", async () => {
+  await fc.assert(
     fc.property(fc.array(rule, { maxLength: 3 }), path, fc.boolean(), (rules, name, isFolder) => {
       const text = rules.join("\n");
       const expected = ignore({ ignorecase: false })
@@ -31,9 +31,9 @@ test("an ignore file matches what the `ignore` package matches", () => {
   );
 });
 
-test("each of two nested ignore files judges a path as the `ignore` package does", () => {
+test("each of two nested ignore files judges a path as the `ignore` package does", async () => {
   const text = fc.array(rule, { maxLength: 3 }).map((rules) => rules.join("\n"));
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, path, (outer, inner, name) => {
       const expected = ["", ...name.split("/")].some((_, depth, names) => {
         const below = names.slice(1, depth + 1).join("/") + (depth < names.length - 1 ? "/" : "");

@@ -13,8 +13,8 @@ const unit = fc.constantFrom("a", "a", "b", "/");
 const chunk = fc.string({ unit, maxLength: 2 });
 const text = fc.string({ unit, maxLength: 7 });
 
-test("a glob matches what its regular expression matches", () => {
-  fc.assert(
+test("a glob matches what its regular expression matches", async () => {
+  await fc.assert(
     fc.property(fc.array(chunk, { minLength: 1, maxLength: 4 }), text, (chunks, path) => {
       expect(new RegExp(`^${joinWithStars(chunks, "[^/]")}$`).test(path)).toBe(
         new RegExp(`^${chunks.join("[^/]*")}$`).test(path),
@@ -24,11 +24,11 @@ test("a glob matches what its regular expression matches", () => {
   );
 });
 
-test("variable expansion removes the shortest or longest matching prefix or suffix", () => {
+test("variable expansion removes the shortest or longest matching prefix or suffix", async () => {
   const chunks = fc
     .array(chunk, { minLength: 1, maxLength: 2 })
     .filter((each) => each.join("") !== "");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom("#", "##", "%", "%%"), chunks, text, (operator, parts, value) => {
       const pattern = new RegExp(`^${parts.join(".*")}$`);
       // What remains after each possible removal, from the shortest removal to the longest.
@@ -50,7 +50,7 @@ test("a tag of an ApplicationSet ends at the next closing braces, however far aw
   const long = "a".repeat(300);
   const template = fc.string({ unit: fc.constantFrom("{{", "}}", "{", "a", long), maxLength: 7 });
   await fc.assert(
-    fc.asyncProperty(template, async (input) => {
+    fc.property(template, async (input) => {
       expect(await new Templates(undefined).fillText(input, { a: "b", [long]: "b" })).toBe(
         input.replaceAll(/\{\{(.*?)\}\}/g, (tag, name) =>
           name === "a" || name === long ? "b" : tag,

@@ -13,9 +13,9 @@ const VALID = {
   commits: [],
 };
 
-test("whatever a field of a status file holds, the file is refused or becomes stale in the end", () => {
+test("whatever a field of a status file holds, the file is refused or becomes stale in the end", async () => {
   const change = fc.tuple(fc.constantFrom(...Object.keys(VALID)), fc.jsonValue());
-  fc.assert(
+  await fc.assert(
     fc.property(change, ([key, value]) => {
       const bytes = Buffer.from(JSON.stringify({ ...VALID, [key]: value }));
       const parsed = parseStatusFile(bytes, LOCATION);
@@ -24,8 +24,8 @@ test("whatever a field of a status file holds, the file is refused or becomes st
   );
 });
 
-test("any bytes are a result, not an exception", () => {
-  fc.assert(
+test("any bytes are a result, not an exception", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => {
       expect(parseStatusFile(bytes, LOCATION).kind).toBe("malformed");
     }),

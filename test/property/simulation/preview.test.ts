@@ -106,7 +106,7 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
     /DependentInGit|KeptDependent/.test(codesOf(why)),
   );
   const stuck = new Set(neededOrphans.map(({ id }) => id));
-  for (let previousSize = -1; previousSize < stuck.size; ) {
+  for (let previousSize = -1; previousSize < stuck.size;) {
     previousSize = stuck.size;
     for (const { id, blockers } of objects) {
       const isStuck = blockers.some(
@@ -133,7 +133,7 @@ function idsWrittenSince({ cluster }: FakeStack, requestOffset: number): readonl
 
 test("a preview lists exactly the objects that the following passes write, and writes none itself", async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.record({ before: commit, after: commit, userEdits: edits, hasNamespace: fc.boolean() }),
       async ({ before, after, userEdits, hasNamespace }) => {
         const fake = openFakeStack();

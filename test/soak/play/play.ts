@@ -212,7 +212,7 @@ async function converge(
     return names.size === 0 ? [] : [problem];
   }
   const deadlineMs = Date.now() + limitMs;
-  for (let cleanCount = 0; cleanCount < 2; ) {
+  for (let cleanCount = 0; cleanCount < 2;) {
     await delay(1_000);
     const problems = (await Promise.all(replicas.map(findProblems))).flat();
     if (problems.length > 0 && Date.now() > deadlineMs) return problems;

@@ -153,7 +153,7 @@ export class Schedule {
       namespace: AGENT.namespace,
       name: `lockstep-${PARENT.name}`,
     };
-    for (const deadlineMs = Date.now() + TAKEOVER_LIMIT_MS; Date.now() < deadlineMs; ) {
+    for (const deadlineMs = Date.now() + TAKEOVER_LIMIT_MS; Date.now() < deadlineMs;) {
       const live = await this.#setup.cluster.send(async (admin) => admin.get(lease));
       if (textAt(live, "spec", "holderIdentity")?.includes(`_${pid}_`)) return;
       await delay(1_000);

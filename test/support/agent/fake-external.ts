@@ -9,8 +9,7 @@ import type {
 } from "../../../src/ports/external-port.ts";
 
 type CheckScript =
-  | CheckResponse
-  | ((request: CheckRequest) => CheckResponse | Promise<CheckResponse>);
+  CheckResponse | ((request: CheckRequest) => CheckResponse | Promise<CheckResponse>);
 
 /** Prometheus's response with one series for each value. Without values, it has no data. */
 export function series(...values: readonly (number | string)[]): CheckResponse {

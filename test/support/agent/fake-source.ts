@@ -5,10 +5,7 @@ import type { CommitHistory, CommitRelation, SourcePort } from "../../../src/por
 
 /** A file's content, a symlink's target, or a submodule's commit. */
 export type FakeEntry =
-  | string
-  | Buffer
-  | { readonly symlink: string }
-  | { readonly submodule: string };
+  string | Buffer | { readonly symlink: string } | { readonly submodule: string };
 
 /**
  * An in-memory repository with one branch. The ancestry of its commits is unknown unless `relation`

@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
 import { create } from "tar";
 import { Agent, request } from "undici";
 import { expect, onTestFinished } from "vitest";
@@ -48,7 +49,7 @@ export async function startRegistry(): Promise<{ host: string; caFile: string }>
 }
 
 export async function archiveOf(files: Files): Promise<Buffer> {
-  return create({ cwd: await folderWith(files), gzip: true, portable: true }, ["."]).concat();
+  return buffer(create({ cwd: await folderWith(files), gzip: true, portable: true }, ["."]));
 }
 
 /** Pushes files with the media types of `flux push artifact`. Returns the manifest's digest. */

@@ -39,7 +39,7 @@ function findBlockedDependents(
   const blockedIds = new Set(sent.filter(({ entry }) => entry.code >= 400).map(({ id }) => id));
   const rejectedIds = new Set(blockedIds);
   // Repeats until the set stops growing.
-  for (let size = -1; size < blockedIds.size; ) {
+  for (let size = -1; size < blockedIds.size;) {
     size = blockedIds.size;
     for (const [dependent, target] of edges) if (blockedIds.has(target)) blockedIds.add(dependent);
   }

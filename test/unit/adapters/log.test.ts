@@ -100,10 +100,10 @@ describe("masking", () => {
     expect(lines.map(withoutTime)).toEqual(["info  abc"]);
   });
 
-  test("masks any secret in messages and fields, in both formats", () => {
+  test("masks any secret in messages and fields, in both formats", async () => {
     // The delimiter `Q~` cannot occur in a log line by chance.
     const secret = fc.string({ unit: "grapheme", maxLength: 30 }).map((text) => `Q~Q~${text}~Q~Q`);
-    fc.assert(
+    await fc.assert(
       fc.property(secret, fc.constantFrom("json", "text"), (value, format) => {
         const { log, credentials, lines } = openLog({ format });
         credentials.add([value]);

@@ -12,14 +12,7 @@ import type { ObjectsTarget } from "./target.ts";
 
 /** The Kubernetes API verb of a request. `handleWatch` serves `watch`, and `handleCall` all others. */
 export type Verb =
-  | "get"
-  | "list"
-  | "watch"
-  | "create"
-  | "update"
-  | "patch"
-  | "delete"
-  | "deletecollection";
+  "get" | "list" | "watch" | "create" | "update" | "patch" | "delete" | "deletecollection";
 
 const OBJECT_VERBS: ReadonlyMap<string, Verb> = new Map([
   ["GET", "get"],

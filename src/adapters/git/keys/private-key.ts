@@ -1,4 +1,4 @@
-import { createPrivateKey, type JsonWebKey, type KeyObject } from "node:crypto";
+import { createPrivateKey, type KeyObject, type webcrypto } from "node:crypto";
 import { errorCode } from "../../files/errors.ts";
 import { CURVES, SshFormatError, SshReader } from "./ssh-wire.ts";
 
@@ -67,7 +67,7 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
 }
 
 /** The key's parameters as a JSON Web Key (JWK), or `undefined` for an unsupported type. */
-function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
+function readJwk(type: string, reader: SshReader): webcrypto.JsonWebKey | undefined {
   if (type === "ssh-ed25519") {
     const x = reader.readBytes();
     // OpenSSH stores the private key as the seed, followed by a copy of the public key.
@@ -79,7 +79,10 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   return curve && readEcdsa(curve, reader);
 }
 
-function readEcdsa({ crv, size }: (typeof CURVES)[number], reader: SshReader): JsonWebKey {
+function readEcdsa(
+  { crv, size }: (typeof CURVES)[number],
+  reader: SshReader,
+): webcrypto.JsonWebKey {
   reader.readString(); // The curve's name.
   const point = reader.readBytes(); // One format byte, then x and y.
   const privateScalar = reader.readBytes();
@@ -93,7 +96,7 @@ function readEcdsa({ crv, size }: (typeof CURVES)[number], reader: SshReader): J
   };
 }
 
-function readRsa(reader: SshReader): JsonWebKey {
+function readRsa(reader: SshReader): webcrypto.JsonWebKey {
   const [n, e, d, qi, p, q] = Array.from({ length: 6 }, () => reader.readBytes());
   if (q === undefined || p === undefined || d === undefined) throw new SshFormatError("no numbers");
   const numbers = { n, e, d, p, q, dp: crtExponent(d, p), dq: crtExponent(d, q), qi };

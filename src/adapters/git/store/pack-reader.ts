@@ -106,7 +106,7 @@ class PackReader {
 
   #receive(chunk: Buffer): void {
     this.#timer?.refresh();
-    for (let offset = 0; offset < chunk.length && !this.#isStopped; ) {
+    for (let offset = 0; offset < chunk.length && !this.#isStopped;) {
       const body = this.#body;
       if (body === undefined) {
         const end = chunk.indexOf(LINE_FEED, offset);

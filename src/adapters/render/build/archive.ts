@@ -1,11 +1,9 @@
+import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { constants, gunzip, gzip } from "node:zlib";
+import { gunzip } from "node:zlib";
 import { LRUCache } from "lru-cache";
-import { Header } from "tar/header";
-import { Parser } from "tar/parse";
-import { Pax } from "tar/pax";
+import { create, entries, WriteEntry } from "tar";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { finishAsync, Pace, type Steps } from "../../../core/manifests/yaml/steps.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 
@@ -17,7 +15,7 @@ const ARTIFACT_FILES_MAX = 50_000;
 const BLOCK_BYTES = 512;
 
 /** The part of an archive that is read without a pause. It holds at most 2,048 files. */
-const STEP_BYTES = 2048 * BLOCK_BYTES;
+const PART_BYTES = 2048 * BLOCK_BYTES;
 
 const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 
@@ -92,25 +90,10 @@ export async function replaceChartFiles(
 
 /** The inverse of `unpackChart`. */
 export async function packChart(files: ReadonlyMap<string, Buffer>): Promise<Buffer> {
-  const blocks = await finishAsync(toBlocks(files), takeTurn);
-  return promisify(gzip)(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
-}
-
-function* toBlocks(files: ReadonlyMap<string, Buffer>): Steps<readonly Buffer[]> {
-  const blocks: Buffer[] = [];
-  const pace = new Pace();
-  for (const [name, bytes] of files) {
-    const path = `chart/${name}`;
-    const header = new Header({ path, type: "File", mode: 0o644, size: bytes.length });
-    const block = Buffer.alloc(BLOCK_BYTES);
-    if (header.encode(block)) blocks.push(new Pax({ path }).encode());
-    const padding = Buffer.alloc(
-      Math.ceil(bytes.length / BLOCK_BYTES) * BLOCK_BYTES - bytes.length,
-    );
-    blocks.push(block, bytes, padding);
-    if (pace.advance()) yield;
-  }
-  return blocks;
+  const content = [...files].map(
+    ([name, bytes]) => new WriteEntry({ path: `chart/${name}`, mode: 0o644 }, bytes),
+  );
+  return buffer(create({ gzip: true, portable: true }, content));
 }
 
 /** By the archive's digest, so a stack gets only what it could download itself. An idle agent keeps none. */
@@ -162,55 +145,22 @@ async function unpack(
   segmentsOf: (path: string) => readonly string[],
 ): Promise<ReadonlyMap<string, Buffer>> {
   const files = new Map<string, Buffer>();
-  const parser = new Parser({
-    strict: true,
-    zstd: false,
-    onReadEntry(entry) {
-      const segments = segmentsOf(entry.path);
-      if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
-      const chunks: Buffer[] = [];
-      entry.on("end", () => {
-        if (entry.type === "File") files.set(segments.join("/"), join(chunks));
-      });
-      entry.on("data", (chunk) => chunks.push(chunk));
-    },
-  });
-  const tar = await decompress(archive);
-  // The parser would decompress a second gzip layer itself, without our size limit.
-  if (tar[0] === 0x1f && tar[1] === 0x8b) throw new Error("it is compressed twice");
-  // Each call parses its part synchronously. Errors are thrown, because the parser has no error
-  // listener.
-  let start = 0;
-  for (; start + STEP_BYTES < tar.length; start += STEP_BYTES) {
-    parser.write(tar.subarray(start, start + STEP_BYTES));
-    await takeTurn();
+  const tar = await promisify(gunzip)(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 });
+  // The reader would decompress a second layer itself, without our size limit.
+  for await (const entry of entries(inParts(tar), { strict: true, maxDecompressionRatio: 1 })) {
+    const segments = segmentsOf(entry.path);
+    if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
+    if (entry.type === "File")
+      files.set(segments.join("/"), Buffer.from(await entry.arrayBuffer()));
   }
-  parser.end(tar.subarray(start));
   return files;
 }
 
-/** Chunks that follow each other in the archive need no copy. */
-function join(chunks: readonly Buffer[]): Buffer {
-  const [first] = chunks;
-  if (first === undefined) return Buffer.alloc(0);
-  let length = 0;
-  for (const chunk of chunks) {
-    const isNext = chunk.buffer === first.buffer && chunk.byteOffset === first.byteOffset + length;
-    if (!isNext) return Buffer.concat(chunks);
-    length += chunk.length;
+async function* inParts(tar: Buffer): AsyncGenerator<Buffer> {
+  for (let start = 0; start < tar.length; start += PART_BYTES) {
+    if (start > 0) await takeTurn();
+    yield tar.subarray(start, start + PART_BYTES);
   }
-  return Buffer.from(first.buffer, first.byteOffset, length);
-}
-
-/**
- * Unpacks into one buffer of the size that the gzip trailer states (RFC 1952), because joining
- * smaller ones would need twice the memory. A wrong size only costs that copy.
- */
-async function decompress(archive: Buffer): Promise<Buffer> {
-  const maxOutputLength = UNPACKED_MIB_MAX * 2 ** 20;
-  const statedBytes = archive.length < 4 ? 0 : archive.readUInt32LE(archive.length - 4);
-  const chunkSize = Math.min(statedBytes, maxOutputLength) + constants.Z_DEFAULT_CHUNK;
-  return promisify(gunzip)(archive, { maxOutputLength, chunkSize });
 }
 
 function archiveError(

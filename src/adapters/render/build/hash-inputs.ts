@@ -45,7 +45,7 @@ export async function findHashInputs(
 
 /** Splits a text between lines, and lets other work run between the parts. */
 async function* inParts(text: string): AsyncGenerator<string> {
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     if (start > 0) await takeTurn();
     const end = text.indexOf("\n", start + STEP_LENGTH) + 1 || text.length;
     yield text.slice(start, end);

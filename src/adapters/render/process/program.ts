@@ -59,8 +59,7 @@ interface Invocation {
 }
 
 export type ProgramResult =
-  | { readonly ok: true; readonly output: Buffer }
-  | { readonly ok: false; readonly stderr: string };
+  { readonly ok: true; readonly output: Buffer } | { readonly ok: false; readonly stderr: string };
 
 /**
  * Finds a program on the PATH. Relative folders are skipped, because they could point into a Git

@@ -56,8 +56,7 @@ class Abort extends Error {}
 const LONG_JUMP = new Error("longjmp");
 
 type LuaResult =
-  | { readonly values: readonly string[]; readonly steps: number }
-  | { readonly error: string };
+  { readonly values: readonly string[]; readonly steps: number } | { readonly error: string };
 
 /** Runs Lua without I/O, and within limits on steps and memory. Runs share no state. */
 export class LuaMachine {

@@ -37,7 +37,7 @@ async function listOwners(
   const listedKinds = new Set<string>();
   const listed = new Map<string, JsonObject>();
   const owners = new Map<string, JsonObject>();
-  for (let level = claims; level.length > 0; ) {
+  for (let level = claims; level.length > 0;) {
     const references = level
       .flatMap(ownersOf)
       .filter((each) => !owners.has(each.uid) && !isNamespaceOwner(each));

@@ -113,7 +113,7 @@ export async function parseFileAsync(
 
 /** In YAML, a line of `---` ends a document even inside a string. Each part keeps the line that starts it. */
 function* splitDocuments(text: string): Generator<string> {
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = text.indexOf(SEPARATOR, start) + 1 || text.length;
     yield text.slice(start, end);
     start = end;

@@ -260,8 +260,7 @@ async function resolveLiveObject(
 
 /** Who manages a live object: no agent, a stack of this agent, or a stack of another agent. */
 type LiveOwner =
-  | { readonly kind: "none" }
-  | { readonly kind: "stack" | "other-agent"; readonly name: string };
+  { readonly kind: "none" } | { readonly kind: "stack" | "other-agent"; readonly name: string };
 
 /**
  * Finds the owner from the object's labels. An object without them is assigned to the first selected

@@ -13,8 +13,7 @@ import { ExpressionError, type Token, tokenize } from "./tokens.ts";
  * missing a value at character 7`.
  */
 type ParsedText<Value> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly what: string };
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly what: string };
 
 /** Limits on an expression's length and on the nesting of parentheses and `!`. */
 const LENGTH_MAX = 1000;

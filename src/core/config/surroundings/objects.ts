@@ -46,9 +46,7 @@ export interface LiveArgo {
 
 /** The result of one of `LIVE_SELECTIONS`. */
 export type LiveList =
-  | readonly JsonObject[]
-  | "not-served"
-  | { readonly reason: string; readonly isForbidden: boolean };
+  readonly JsonObject[] | "not-served" | { readonly reason: string; readonly isForbidden: boolean };
 
 const TRACKING_KEY =
   /^(?:application\.(?:instanceLabelKey|resourceTrackingMethod)|installationID)$/;

@@ -43,7 +43,7 @@ export function* editFile(
   let { source } = batch;
   for (const edit of batch.applied) outcomes.set(edit, "edited");
   // One edit can unblock another, for example by replacing the last other alias of an anchor.
-  for (let previous: ParsedSource | undefined; source !== previous; ) {
+  for (let previous: ParsedSource | undefined; source !== previous;) {
     previous = source;
     for (const edit of edits) {
       if (!isPending(edit)) continue;

@@ -111,13 +111,7 @@ function isMergeKeyField(path: FieldPath): boolean {
 }
 
 type TargetField =
-  | "group"
-  | "version"
-  | "kind"
-  | "name"
-  | "namespace"
-  | "labelSelector"
-  | "annotationSelector";
+  "group" | "version" | "kind" | "name" | "namespace" | "labelSelector" | "annotationSelector";
 
 /** A configured rule that lets others set a path, regardless of Git. */
 export interface IgnoreRule {

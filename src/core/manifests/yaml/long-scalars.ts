@@ -37,7 +37,7 @@ export function* extractQuoted(token: CST.FlowScalar): Steps<string> {
   const values: string[] = [];
   const errors = new Set<string>();
   let kept = { start: source.length - 1, text: quote };
-  for (let start = 1; start < source.length && errors.size === 0; ) {
+  for (let start = 1; start < source.length && errors.size === 0;) {
     const end = endOfPiece(source, start);
     const text = source.slice(start, end);
     const closing = end < source.length ? quote : "";

@@ -79,7 +79,7 @@ export function* parseYamlInSteps(
 ): Generator<YamlDocument | undefined, void, void> {
   const nextMarker = /\n--- *(?=\n|$)/g;
   let linesBefore = 0;
-  for (let start = 0; start < text.length; ) {
+  for (let start = 0; start < text.length;) {
     const end = (nextMarker.exec(text)?.index ?? text.length) + 1;
     const result = yield* readCommonSubset(text.slice(start, end), linesBefore, dialect);
     if (result === undefined) {

@@ -33,7 +33,7 @@ export function endOfLine(source: string, start: number): number {
 export function readPlain(source: string, start: number, parentIndent: number): ScalarText {
   let text = "";
   let separator = "";
-  for (let from = start; ; ) {
+  for (let from = start; ;) {
     const lineEnd = endOfLine(source, from);
     const commentStart = source.slice(from, lineEnd).indexOf(" #");
     let end = commentStart < 0 ? lineEnd : from + commentStart;

@@ -17,8 +17,7 @@ import type { ObjectState } from "./object-state.ts";
  * order, a crash neither repeats nor skips an install hook. An ordinary install follows.
  */
 export type Reinstall =
-  | Exclude<Removal, { kind: "certain" }>
-  | { readonly kind: "starting" | "resetting" };
+  Exclude<Removal, { kind: "certain" }> | { readonly kind: "starting" | "resetting" };
 
 /**
  * The maximum number of reinstalls within `WINDOW_MS`. If the stack is removed more often, its

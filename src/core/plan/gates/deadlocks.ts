@@ -58,7 +58,7 @@ function waitsForDependent({ blockers }: ObjectPlan): boolean {
  */
 function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
   const stuck = new Map(candidateWaits);
-  for (let size = -1; size !== stuck.size; ) {
+  for (let size = -1; size !== stuck.size;) {
     size = stuck.size;
     for (const [key, objectWaits] of candidateWaits) {
       if (!objectWaits.some(isStuckWait)) stuck.delete(key);

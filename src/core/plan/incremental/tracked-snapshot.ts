@@ -139,6 +139,13 @@ export class TrackedSnapshot {
       entries: () => readWholeSet().entries(),
       forEach: (visit) => readWholeSet().forEach(visit),
       [Symbol.iterator]: () => readWholeSet().values(),
+      union: (other) => readWholeSet().union(other),
+      intersection: (other) => readWholeSet().intersection(other),
+      difference: (other) => readWholeSet().difference(other),
+      symmetricDifference: (other) => readWholeSet().symmetricDifference(other),
+      isSubsetOf: (other) => readWholeSet().isSubsetOf(other),
+      isSupersetOf: (other) => readWholeSet().isSupersetOf(other),
+      isDisjointFrom: (other) => readWholeSet().isDisjointFrom(other),
     };
   }
 

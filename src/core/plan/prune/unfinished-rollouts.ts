@@ -140,7 +140,7 @@ export function findHeldBehind(
   const keys = new Set<ObjectKey>(targets);
   const held = new Set<ObjectPlan>();
   const blocked = context.findPlans(isBlocked);
-  for (let previousSize = -1; previousSize < held.size; ) {
+  for (let previousSize = -1; previousSize < held.size;) {
     previousSize = held.size;
     for (const plan of blocked) {
       if (!plan.blockers.some(({ to }) => keys.has(objectKey(to)))) continue;

@@ -47,7 +47,7 @@ function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackSta
     isQuiescent: (id) => !notProvenStuck.has(id) && byId().has(id),
     isReady: (id) => byId().get(id)?.phase === "Ready",
   };
-  for (let previousSize = -1; previousSize !== notProvenStuck.size; ) {
+  for (let previousSize = -1; previousSize !== notProvenStuck.size;) {
     previousSize = notProvenStuck.size;
     for (const [id, each] of notProvenStuck) {
       if (isPermanentlyHeld(each, targetStates)) notProvenStuck.delete(id);

@@ -9,8 +9,7 @@ import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /** What a health script returned, or why it failed. A field that it did not set is empty. */
 export type ScriptResult =
-  | { readonly status: string; readonly message: string }
-  | { readonly error: string };
+  { readonly status: string; readonly message: string } | { readonly error: string };
 
 /** What a rule's scripts say about an object, and what that took. */
 export interface ScriptRun {

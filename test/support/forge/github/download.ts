@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { extract } from "tar";
+import { extractSync } from "tar";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { ENVIRONMENT } from "../../real/environment.ts";
 import {
@@ -28,7 +28,7 @@ export function installGitHubDescription(): void {
   const folder = mkdtempSync(join(ENVIRONMENT.cacheDir, "download-"));
   try {
     const members = PRODUCTS.map((product) => `package/generated/${product}.json`);
-    extract({ file: downloadTarball(folder), cwd: folder, strip: 2, sync: true }, members);
+    extractSync({ file: downloadTarball(folder), cwd: folder, strip: 2 }, members);
     for (const product of PRODUCTS) {
       const file = join(folder, `${product}.json`);
       writeFileSync(file, JSON.stringify(selectNeeded(JSON.parse(readFileSync(file, "utf8")))));

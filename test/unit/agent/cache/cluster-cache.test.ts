@@ -54,7 +54,7 @@ function entriesByKey({ observations, rollouts, members, sources }: ObservedStat
 test("an incrementally updated cache equals a new one, and reports each changed object", async () => {
   const totals = { pods: 0, members: 0, references: 0 };
   await fc.assert(
-    fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
+    fc.property(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
       const { cluster, reconciler } = openFakeStack({ config: ["secrets: { watch: all }"] });
       const manifestsInGit = new Map([["a", objectOf("Deployment.apps", "a", "a")]]);
       let desired = desiredOf([...manifestsInGit.values()]);

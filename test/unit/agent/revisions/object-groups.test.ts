@@ -54,7 +54,7 @@ test("a commit reads and encodes only the group that it changes, and its write n
   expect(encode(applied, "third")).toMatchObject({ askedCount: 0, texts: new Map() });
 });
 
-test("after any edits, writes and commits, the groups equal those of a first encoding", () => {
+test("after any edits, writes and commits, the groups equal those of a first encoding", async () => {
   const commit = fc.constantFrom("a", "b", "c");
   const step = fc.record({
     kind: fc.constantFrom("edit", "write", "remove", "none"),
@@ -65,7 +65,7 @@ test("after any edits, writes and commits, the groups equal those of a first enc
     revision: commit,
   });
   const first = Array.from({ length: 300 }, (_, index) => rowOf(index, "first", 1_200));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 3, maxLength: 8 }), (steps) => {
       const encode = openGroups();
       let rows = first;

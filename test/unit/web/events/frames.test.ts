@@ -93,8 +93,8 @@ const frames = fc.uniqueArray(fc.constantFrom("x", "y", "z")).chain((ids) =>
     .map((lists) => element("main", {}, lists)),
 );
 
-test("any frame diff, applied to the previous frame, gives the full frame", () => {
-  fc.assert(
+test("any frame diff, applied to the previous frame, gives the full frame", async () => {
+  await fc.assert(
     fc.property(frames, frames, (before, next) => {
       expect(applyFrame(before, diffFrame(before, next))).toEqual(next);
     }),

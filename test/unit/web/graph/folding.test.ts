@@ -143,7 +143,7 @@ function follow<End>(links: readonly { from: End; to: End }[]): (start: End) => 
     findReachable([start], (each) => (outgoing.get(each) ?? []).map(({ to }) => to));
 }
 
-test("a path between two boxes exists unfolded, from each member of one to each of the other", () => {
+test("a path between two boxes exists unfolded, from each member of one to each of the other", async () => {
   const property = fc.property(cases, ({ outline, pinned }) => {
     const { boxes, lines, boxOf } = foldOutline(outline, pinned);
     const [real, drawn] = [follow(outline.links), follow(lines)];
@@ -159,10 +159,10 @@ test("a path between two boxes exists unfolded, from each member of one to each 
     expect(lines.filter(({ from, to, gate }) => !edges.has(`${from} ${to} ${gate}`))).toEqual([]);
     expect([...pinned].filter((key) => boxes[boxOf.get(key)].members.length > 1)).toEqual([]);
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
-test("any outline gives a small diagram with every item, whose boxes do not overlap", () => {
+test("any outline gives a small diagram with every item, whose boxes do not overlap", async () => {
   const property = fc.property(cases, ({ outline, pinned }) => {
     const { boxes, lines } = foldOutline(outline, pinned);
     expect(boxes.flatMap(({ members }) => members)).toHaveLength(outline.items.length);
@@ -191,5 +191,5 @@ test("any outline gives a small diagram with every item, whose boxes do not over
     );
     expect(misplaced).toEqual([]);
   });
-  fc.assert(property, { numRuns: 10 });
+  await fc.assert(property, { numRuns: 10 });
 });

@@ -40,8 +40,8 @@ test.each([
   expect(renderHtml(node, NOW_MS)).toBe(html);
 });
 
-test("no text or attribute value can inject markup", () => {
-  fc.assert(
+test("no text or attribute value can inject markup", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: "binary" }), fc.string({ unit: "binary" }), (text, value) => {
       const html = renderHtml(element("p", { title: value }, text), NOW_MS);
       const found = /^<p(?: title(?:="([^"<>]*)")?)?>([^<>]*)<\/p>$/.exec(html);

@@ -16,8 +16,7 @@ import { elementKey, parseElement } from "./path.ts";
 const DEPTH_MAX = 200;
 
 type ParsedFieldSet =
-  | { readonly ok: true; readonly value: FieldSet }
-  | { readonly ok: false; readonly what: string };
+  { readonly ok: true; readonly value: FieldSet } | { readonly ok: false; readonly what: string };
 
 /**
  * Parses a `fieldsV1` value. Elements with an unknown prefix are skipped with their children. Any

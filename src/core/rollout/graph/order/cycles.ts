@@ -47,7 +47,7 @@ function shortestCycle<AnyEdge extends EdgeIds>(
     if (incomingEdges.has(start)) break;
   }
   const cycle: AnyEdge[] = [];
-  for (let edge = incomingEdges.get(start); edge !== undefined; ) {
+  for (let edge = incomingEdges.get(start); edge !== undefined;) {
     cycle.push(edge);
     const from = objectKey(edge.dependent);
     edge = from === start ? undefined : incomingEdges.get(from);

@@ -41,12 +41,12 @@ test("a cached pod keeps only the fields that are needed to assess a rollout", (
   });
 });
 
-test("shareEqualParts changes the value of neither argument", () => {
+test("shareEqualParts changes the value of neither argument", async () => {
   const json = fc.oneof(
     fc.json({ maxDepth: 3 }),
     fc.constantFrom("[]", "{}", "[1]", '{"0":1}', '{"0":1,"1":2}', '{"__proto__":{}}'),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(json, json, (a, b) => {
       const [newJson, cachedJson] = [`{"x":${a}}`, `{"x":${b}}`];
       const cachedObject = JSON.parse(cachedJson);

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { JsonLines } from "../../../../../src/adapters/kubernetes/watch/watch-stream.ts";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 
-test("parses the same values wherever the stream is split", () => {
-  fc.assert(
+test("parses the same values wherever the stream is split", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ type: fc.string({ unit: "grapheme" }), count: fc.integer() })),
       fc.array(fc.nat({ max: 400 })),

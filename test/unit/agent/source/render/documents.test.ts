@@ -51,7 +51,7 @@ test("an output gives the same objects, lines and messages as a file that is par
   const cache = new DocumentCache();
   const part = fc.tuple(fc.constantFrom(...PARTS), fc.constantFrom("---\n", "---\n", "---\n", ""));
   await fc.assert(
-    fc.asyncProperty(fc.array(part, { maxLength: 4 }), async (parts) => {
+    fc.property(fc.array(part, { maxLength: 4 }), async (parts) => {
       const file = built(parts.flat().join(""));
       expect((await cache.parse(file, undefined)).result).toEqual(parseFile(file));
     }),

@@ -29,8 +29,8 @@ function grantsOf(namespace, { apiGroups: [group], resources, resourceNames = ["
   );
 }
 
-test("rules grant every permission, nothing else, and nothing twice", () => {
-  fc.assert(
+test("rules grant every permission, nothing else, and nothing twice", async () => {
+  await fc.assert(
     fc.property(fc.array(permission, { minLength: 8, maxLength: 30 }), (required) => {
       const granted = [];
       for (const [namespace, rules] of rulesByNamespace(required)) {

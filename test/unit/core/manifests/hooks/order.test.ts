@@ -100,14 +100,14 @@ it("accepts 500 hooks with a linear number of edges, and rejects 501", () => {
   expect(assemble([...hooks, hookJob("more", PRE_SYNC_HOOK)]).ok).toBe(false);
 });
 
-it("hooks add no cycle, and an object that no hook refers to stays between the pre and post hooks", () => {
+it("hooks add no cycle, and an object that no hook refers to stays between the pre and post hooks", async () => {
   const wave = fc.integer({ min: -2, max: 2 });
   const hook = fc.record({
     event: fc.constantFrom("PreSync", "Sync", "PostSync"),
     wave,
     configMapIndex: fc.nat(4),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(hook, { maxLength: 5 }),
       fc.array(wave, { maxLength: 4 }),

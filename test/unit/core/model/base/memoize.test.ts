@@ -11,11 +11,11 @@ function makeItems(length: number) {
   return Array.from({ length }, (_, value) => ({ value }));
 }
 
-test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
+test("a memoized scan equals a plain one after any replacements, insertions and removals", async () => {
   // An edit is a splice: its start, and the numbers of removed and added items. `memoizeScan`
   // caches its results in slices of 32 items, for lists of more than 256.
   const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edit), (edits) => {
       const scan = memoizeScan((slice) => slice.map(({ value }) => value));
       let items = makeItems(768);

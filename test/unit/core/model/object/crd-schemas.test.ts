@@ -44,8 +44,8 @@ const { map } = fc.letrec((tie) => ({
   list: fc.array(tie("value"), { maxLength: 2 }),
 }));
 
-test("sharing changes neither a manifest's text nor a live object's canonical text", () => {
-  fc.assert(
+test("sharing changes neither a manifest's text nor a live object's canonical text", async () => {
+  await fc.assert(
     fc.property(fc.array(map, { minLength: 1, maxLength: 2 }), (schemas) => {
       const live = shareEqualParts(crdOf(...schemas), undefined);
       const manifest = withSharedSchemas(crdOf(...schemas), "kept");

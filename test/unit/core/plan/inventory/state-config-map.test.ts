@@ -57,7 +57,7 @@ describe("the state ConfigMap", () => {
     );
   });
 
-  test("survives a round trip", () => {
+  test("survives a round trip", async () => {
     const words = fc.array(fc.stringMatching(/^[a-z][a-z.-]{0,9}$/), { maxLength: 4 });
     const states = fc.record({
       scope: fc.record({ kinds: words, namespaces: words }),
@@ -89,7 +89,7 @@ describe("the state ConfigMap", () => {
         )
         .map((endedJobs) => new Map(Object.entries(endedJobs))),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(states, (state) => {
         expect(readStoredState(renderStateConfigMap(state, identity))).toEqual(state);
       }),
