@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import pLimit from "p-limit";
 import { Agent, request } from "undici";
-import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
 import { KubeClient } from "../support/cluster/kube-client.ts";
 import type { ClusterAddress, SpareUser } from "../support/real/cluster-address.ts";
@@ -197,7 +196,7 @@ export class BenchCluster {
 
 /** Counts the requests by verb and resource, and omits groups below 0.5% of the total. */
 export function describeRequests(requests: readonly LoggedRequest[]): string {
-  return [...groupBy(requests, ({ verbAndResource }) => verbAndResource)]
+  return [...Map.groupBy(requests, ({ verbAndResource }) => verbAndResource)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .filter(([, group]) => group.length * 200 >= requests.length)
     .map(([verbAndResource, group]) => `${group.length} ${verbAndResource}`)

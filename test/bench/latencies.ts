@@ -1,5 +1,4 @@
 import { EventEmitter, once } from "node:events";
-import { groupBy } from "../../src/core/model/base/group-by.ts";
 import { textAt } from "../../src/core/model/object/json.ts";
 import { commitFiles, git } from "../support/git/git-repository.ts";
 import type { AgentProcess } from "./agent-process.ts";
@@ -154,7 +153,7 @@ function describeLatency(samples: readonly Sample[]): Figure {
 
 /** A suffix such as ` (0.31 s in 3 helm template)`. Empty if no process was started. */
 export function describeProcesses(processes: readonly string[], cpuMs: number): string {
-  const counts = [...groupBy(processes, (each) => each)].map(
+  const counts = [...Map.groupBy(processes, (each) => each)].map(
     ([name, group]) => `${group.length} ${name}`,
   );
   return counts.length === 0 ? "" : ` (${seconds(cpuMs)} in ${counts.join(", ")})`;

@@ -3,7 +3,6 @@ import { withLiveValues } from "../../core/drift/proposals/edited-object.ts";
 import { objectOf } from "../../core/drift/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { findVersionConflict } from "../../core/plan/stacks/graph/versions.ts";
 import { declaredVersion, type VersionPaths } from "../../core/rollout/graph/declared-version.ts";
@@ -25,7 +24,7 @@ export function findGateClosingEdits<Edit extends readonly AdoptableDrift[]>(
   edits: readonly Edit[],
   { manifests, edges, versionPaths }: Commit,
 ): ReadonlyMap<Edit, ObjectId> {
-  const byObject = groupBy(edits, (drifts) => objectOf({ drifts }));
+  const byObject = Map.groupBy(edits, (drifts) => objectOf({ drifts }));
   function editsOf(id: ObjectId): readonly Edit[] {
     return byObject.get(objectKey(id)) ?? [];
   }

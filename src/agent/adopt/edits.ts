@@ -19,7 +19,6 @@ import { objectOf } from "../../core/drift/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Edge } from "../../core/rollout/graph/model/edge.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -152,7 +151,7 @@ class EditAdoption<D extends AdoptableDrift> {
     const refuse = (edit: Edit<D>, fault: Fault): void => {
       for (const drift of edit) faults.set(drift, this.#refuse(drift, fault));
     };
-    for (const ofObject of groupBy(edits, (drifts) => objectOf({ drifts })).values()) {
+    for (const ofObject of Map.groupBy(edits, (drifts) => objectOf({ drifts })).values()) {
       const current: Edit<D>[] = [];
       for (const edit of ofObject.toReversed()) {
         if (editsOverlap(edit, current.flat())) refuse(edit, { reason: "superseded" });

@@ -23,7 +23,6 @@ import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/file
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -93,7 +92,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     { draft, sharedFiles, declaration, tool: setup.config.parent?.tool?.name },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
   );
-  for (const [unit, unitDrifts] of groupBy(drifts, ({ file }) => renderUnitOf(file))) {
+  for (const [unit, unitDrifts] of Map.groupBy(drifts, ({ file }) => renderUnitOf(file))) {
     await search.run(
       builds.filter(({ path }) => renderUnitOf(path) === unit),
       unitDrifts.map(({ drift }) => drift),

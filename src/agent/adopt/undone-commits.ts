@@ -1,6 +1,5 @@
 import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
 import { declaresLiveValues } from "../../core/drift/proposals/edited-object.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -28,7 +27,7 @@ export async function findUndoneCommits<Edit extends readonly AdoptableDrift[]>(
   const undone = new Map<Edit, string>();
   const appliedAt = new Map(status.objects.map((each) => [each.id, each.appliedRevision]));
   const keyed = edits.flatMap((edit) => (edit[0] ? { edit, key: objectKey(edit[0].id) } : []));
-  for (const [applied, group] of groupBy(keyed, ({ key }) => appliedAt.get(key))) {
+  for (const [applied, group] of Map.groupBy(keyed, ({ key }) => appliedAt.get(key))) {
     const commits = listChangesUpTo(applied, rollouts).slice(0, COMMITS_MAX + 1);
     for (const [index, earlier] of commits.slice(1).entries()) {
       const open = group.filter(({ edit }) => !undone.has(edit));

@@ -3,7 +3,6 @@ import { rolloutFactsOf } from "../../core/catalogue/rollouts.ts";
 import type { Operator } from "../../core/catalogue/schema/operator.ts";
 import type { OperatorResources } from "../../core/drift/unmanaged/operator-fields.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
-import { addTo } from "../../core/model/base/group-by.ts";
 import { hasOperatorFinalizer } from "../../core/model/object/finalizers.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, isTerminating } from "../../core/model/object/live-object.ts";
@@ -119,7 +118,7 @@ export class OperatorWatches {
       const isListed = this.#marked.members.has(key) || this.#marked.copies.has(key);
       if (!isListed && isMember(body, this.#setup.rules)) continue;
       for (const target of findOperatorTargets(operator, { id: idOf(body), body })) {
-        addTo(index, objectKey(target), key);
+        index.getOrInsert(objectKey(target), []).push(key);
       }
     }
     return index;

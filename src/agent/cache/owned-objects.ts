@@ -1,7 +1,6 @@
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { Index, setOrDelete, uniqueBy } from "../../core/model/base/collections.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { type JsonObject, listAt } from "../../core/model/object/json.ts";
 import { idOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -232,9 +231,9 @@ export class OwnedObjects {
         .map(({ selection }) => ({ kind: kindKeyOf(selection), namespace })),
     );
     if (forbiddenLists.length === 0) return [];
-    const kinds = [...groupBy(forbiddenLists, ({ kind }) => kind).keys()].toSorted().join(", ");
+    const kinds = [...Map.groupBy(forbiddenLists, ({ kind }) => kind).keys()].toSorted().join(", ");
     const allNamespaces = [
-      ...groupBy(forbiddenLists, ({ namespace }) => namespace).keys(),
+      ...Map.groupBy(forbiddenLists, ({ namespace }) => namespace).keys(),
     ].toSorted();
     const omittedCount = allNamespaces.length - WARNING_NAMESPACES_MAX;
     const namespaces = `${allNamespaces.slice(0, WARNING_NAMESPACES_MAX).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""}`;

@@ -5,7 +5,6 @@ import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { isLeftOut } from "../../core/config/children/undeclared.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { Message } from "../../core/rollout/messages/message.ts";
@@ -60,8 +59,8 @@ export function indexTree(tree: StackTree): TreeIndex {
     }
   }
   return {
-    byRoot: groupBy(stacks, rootNameOf),
-    byParent: groupBy(stacks, ({ parent }) => parent?.name),
+    byRoot: Map.groupBy(stacks, rootNameOf),
+    byParent: Map.groupBy(stacks, ({ parent }) => parent?.name),
     parents: stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
     anyStackHasFormerChildren: stacks.some(({ parent }) => parent?.hasFormerChildren),
     anyStackIsSuspendedInGit: stacks.some(({ name }) => findSuspensionInGit(name, tree)),

@@ -4,7 +4,6 @@ import {
 } from "../../core/manifests/inputs/render-digest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { diffManifests } from "../../core/report/diff/change.ts";
@@ -39,7 +38,7 @@ export async function readHeldDiffs(
     diffs.set(id, known?.get(id));
     return known?.has(id) ? [] : { commit, digest, key: objectKey(manifest.id), live, manifest };
   });
-  for (const [commit, held] of groupBy(unknown, (each) => each.commit)) {
+  for (const [commit, held] of Map.groupBy(unknown, (each) => each.commit)) {
     const digests = new Map(held.map(({ key, digest }) => [key, digest]));
     const earlier = await source.earlierManifests.read(commit, digests);
     for (const { digest, key, live, manifest } of held) {

@@ -6,7 +6,6 @@ import {
 } from "../../core/manifests/inputs/render-digest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { type Json, type JsonObject, textAt } from "../../core/model/object/json.ts";
@@ -82,7 +81,7 @@ export class ObjectInspector {
     }
     const selection = warningSelection(idOf(object).namespace);
     const events = await this.#eventLists(async () => ports.cluster.list(selection));
-    const byUid = groupBy(events, (each) => textAt(each, "involvedObject", "uid") ?? "");
+    const byUid = Map.groupBy(events, (each) => textAt(each, "involvedObject", "uid") ?? "");
     return [...new Map(objects.map((each) => [uidOf(each), titleOf(each)]))]
       .flatMap(([uid, about]) =>
         listWarnings(byUid.get(uid) ?? [], [rules.manager, ...rules.renamedFrom]).map((each) => ({

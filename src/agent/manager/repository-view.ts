@@ -3,7 +3,6 @@ import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { truncate } from "../../core/model/base/text.ts";
@@ -189,7 +188,7 @@ function hasFolder({ parent, source }: StackConfig): boolean {
 }
 
 function groupByParent({ all }: StackSet): ReadonlyMap<string | undefined, readonly StackConfig[]> {
-  return groupBy(all, ({ parent }) => parent?.name);
+  return Map.groupBy(all, ({ parent }) => parent?.name);
 }
 
 function listImages(

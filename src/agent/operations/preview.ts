@@ -5,7 +5,6 @@ import type { Drift } from "../../core/drift/drift.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -64,7 +63,7 @@ export async function previewStacks(
       return { stack, outcome, ...count };
     }),
   );
-  const families = groupBy(previews, ({ stack }) => rootNameOf(stack.setup.config));
+  const families = Map.groupBy(previews, ({ stack }) => rootNameOf(stack.setup.config));
   return Promise.all(
     previews.map(async ({ stack, outcome, orphans }) => {
       const family = orphans === 0 ? [] : (families.get(rootNameOf(stack.setup.config)) ?? []);

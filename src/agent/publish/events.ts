@@ -1,5 +1,4 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { findDifferingIndexes } from "../../core/model/base/memoize.ts";
 import { joinSentences } from "../../core/model/base/sentences.ts";
 import { listText } from "../../core/model/base/text.ts";
@@ -43,9 +42,9 @@ export async function recordEvents(
 ): Promise<void> {
   const { plan, previous, drift, positions } = pass;
   if (status === previous && drift.length === 0) return;
-  const drifts = groupBy(drift, (each) => each.id);
-  const fights = groupBy(findNewFightReverts(status, previous), (each) => each.id);
-  const delays = groupBy(findNewDelays(status, previous), (each) => each.id);
+  const drifts = Map.groupBy(drift, (each) => each.id);
+  const fights = Map.groupBy(findNewFightReverts(status, previous), (each) => each.id);
+  const delays = Map.groupBy(findNewDelays(status, previous), (each) => each.id);
   const restarts = (status.restarts ?? []).filter((each) => !previous.restarts?.includes(each));
   // Each restart is logged, so that it can be found by the name of the Secret or ConfigMap.
   for (const restart of restarts) {

@@ -1,5 +1,4 @@
 import type { KeptField } from "../../core/manifests/inputs/kept/rendered-strings.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { parseAuthentic } from "../../core/revisions/codec.ts";
 
@@ -66,7 +65,7 @@ export class KeptValueStore {
 
   #set(rows: readonly Row[]): void {
     this.#rows = rows;
-    this.#rowsByKey = groupBy(rows, ([key]) => key);
+    this.#rowsByKey = Map.groupBy(rows, ([key]) => key);
     this.#text = rows.length === 0 ? undefined : JSON.stringify(rows);
   }
 }

@@ -5,7 +5,6 @@ import { holdsDeclarations } from "../../core/config/children/holds.ts";
 import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { listText } from "../../core/model/base/text.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -129,7 +128,7 @@ export class HeldDeclarations {
     const { agentCluster } = this.#setup.ports;
     const objects = children.flatMap(({ object }) => object ?? []);
     const live = new Map<string, JsonObject>();
-    for (const [first] of groupBy(objects, ({ id }) => `${id.kind} ${id.namespace}`).values()) {
+    for (const [first] of Map.groupBy(objects, ({ id }) => `${id.kind} ${id.namespace}`).values()) {
       const { kind = "", namespace = "" } = first?.id ?? {};
       const apiVersion = textAt(first?.body, "apiVersion") ?? "";
       const listing = agentCluster.list({

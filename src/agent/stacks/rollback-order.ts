@@ -1,5 +1,4 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
 import { createStackWait, rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -79,7 +78,7 @@ export function listDependentStacks({ config, stacks }: StackSetup): readonly St
   const pairs = stacks.current.all.flatMap((stack) =>
     (stack.dependsOn ?? []).map((target) => ({ stack, target })),
   );
-  const byTarget = groupBy(pairs, ({ target }) => target);
+  const byTarget = Map.groupBy(pairs, ({ target }) => target);
   const reachedStacks = new Map([[config.name, config]]);
   for (const name of reachedStacks.keys()) {
     for (const { stack } of byTarget.get(name) ?? []) reachedStacks.set(stack.name, stack);

@@ -1,6 +1,5 @@
 import type { CheckOutResult } from "../../agent/source/checkout.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { isInvalidInput, problemsOf } from "../../core/plan/stacks/graph/finding.ts";
 import type { JoinedGraph } from "../../core/plan/stacks/graph/graph.ts";
@@ -71,7 +70,7 @@ function describeStacks(
   checkouts: readonly CheckOutResult[],
   joined: JoinedGraph,
 ): { readonly graphs: readonly StackDocument[]; readonly cycles: readonly Cycle[] } {
-  const outgoing = groupBy(joined.outgoing, ({ stack }) => stack);
+  const outgoing = Map.groupBy(joined.outgoing, ({ stack }) => stack);
   const allCycles = new Set<Cycle>();
   const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];

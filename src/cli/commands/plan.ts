@@ -7,7 +7,6 @@ import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import { isInvalidInput } from "../../core/plan/stacks/graph/finding.ts";
@@ -159,7 +158,7 @@ function withChildSummaries(
   { stacks, children }: LoadedConfig,
 ): readonly StackStatus[] {
   const byName = new Map(plans.map((each) => [each.name, each]));
-  const childrenByParent = groupBy(stacks, ({ parent }) => parent?.name);
+  const childrenByParent = Map.groupBy(stacks, ({ parent }) => parent?.name);
   for (const plan of plans.toReversed()) {
     const declaredChildren = children?.get(plan.name);
     if (declaredChildren === undefined) continue;

@@ -4,7 +4,6 @@ import {
   CONTROL_PREFIXES,
   RESTARTED_AT,
 } from "../../core/model/base/control-keys.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { NamedTopic, Topic } from "./topic.ts";
 
 // `npm run docs` generates docs/reference/annotations.md from these tables, so links are relative to it.
@@ -333,7 +332,7 @@ function adviseOnLive({ key, type, on = "the live object" }: Annotation): string
 
 function listForeignTopics(): readonly Topic[] {
   const nextStep = "Leave it in the manifest: Lockstep follows it.";
-  const protections = [...groupBy(PROTECTIONS, ({ key }) => key)].map(([key, marks]) => {
+  const protections = [...Map.groupBy(PROTECTIONS, ({ key }) => key)].map(([key, marks]) => {
     const effects = marks.map(
       ({ value, effect }) =>
         `${value ? `\`${value}\`` : "Any value"}: ${PROTECTION_NAMES[effect]}.`,

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { maxTextWidth, padText, wrapText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Palette } from "../terminal/palette.ts";
@@ -37,7 +36,7 @@ export function renderTopics(topics: readonly Topic[], palette: Palette): string
 
 /** The names of the topics, by kind. */
 export function renderNames(topics: readonly Topic[], palette: Palette): string {
-  const sections = [...groupBy(topics, ({ kind }) => kind)].map(([kind, members]) => [
+  const sections = [...Map.groupBy(topics, ({ kind }) => kind)].map(([kind, members]) => [
     [{ text: KIND_NAMES[kind], tone: "strong" }] as const,
     ...paragraph(members.map(({ name }) => name).join(", ")),
   ]);

@@ -1,5 +1,4 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { nameChange } from "../../core/report/documents/named-commit.ts";
 import type {
@@ -261,7 +260,7 @@ function mergeSimilar(
   { objects }: StackStatus,
 ): readonly ProgressLine[] {
   const isSmall = objects.length <= SMALL_STACK_MAX;
-  const groups = groupBy(changes, (each) => (isSmall ? each : (each.plural ?? each)));
+  const groups = Map.groupBy(changes, (each) => (isSmall ? each : (each.plural ?? each)));
   return [...groups.values()].flatMap((similar) => {
     const [first] = similar;
     const count = new Set(similar.map(({ name }) => name)).size;

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, listText } from "../../core/model/base/text.ts";
 import type {
   StackStatus,
@@ -64,7 +63,7 @@ function renderCauses(stacks: readonly StackStatus[], { nowMs, palette }: View):
 
 function renderOverview(stacks: readonly StackStatus[], view: View): string {
   const triaged = triage(stacks.map((status) => ({ status })));
-  const totals: Line = [...groupBy(triaged, ({ need }) => need)].flatMap(
+  const totals: Line = [...Map.groupBy(triaged, ({ need }) => need)].flatMap(
     ([need, { length }], index) => [
       index === 0 ? ": " : ", ",
       { text: `${length} ${NEED_NAMES[need]}`, tone: LISTS[need].tone },
@@ -80,7 +79,7 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       ...listClosedWindows(stacks, view.nowMs),
       ...warnOfRejectedConfig(stacks),
     ],
-    ...[...groupBy(foldVictims(triaged), ({ need }) => need)]
+    ...[...Map.groupBy(foldVictims(triaged), ({ need }) => need)]
       .filter(([need]) => LISTS[need].rowsMax > 0)
       .map(([need, rows]) => listRows(need, rows, view.nowMs)),
     [[{ text: "For the details of a stack, run lockstep status <stack>", tone: "faint" }]],

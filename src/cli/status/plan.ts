@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, listText, shortCommit } from "../../core/model/base/text.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
@@ -249,7 +248,7 @@ function listSteps(
   changed: readonly ObjectStatus[],
   view: PlanView,
 ): readonly PlanStep[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     changed.toSorted((a, b) => a.tier - b.tier),
     (each) => (isWritten(each) ? view.steps.stepOf(each) : "unwritten"),
   );
@@ -316,7 +315,7 @@ const EARLIER_NAMES_MAX = 3;
 function describeWaits(object: ObjectStatus, { name, steps }: PlanView): readonly string[] {
   const { action, blockers, id } = object;
   const isHeld = steps.stepOf(object) === "held";
-  const groups = groupBy(blockers, ({ to }) => !isHeld && to !== id && steps.writes(to));
+  const groups = Map.groupBy(blockers, ({ to }) => !isHeld && to !== id && steps.writes(to));
   const earlier = [...new Set(groups.get(true)?.map(({ to }) => name(to)))];
   return [
     ...(groups.get(false) ?? []).map((each) => explainHeld(each, name)),
@@ -347,7 +346,7 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
 }
 
 function countsText({ objects }: StackStatus, { prunes, steps: { stepOf } }: PlanView): string {
-  const byVerb = groupBy(objects, (each) => (stepOf(each) === "held" ? "held" : verbOf(each)));
+  const byVerb = Map.groupBy(objects, (each) => (stepOf(each) === "held" ? "held" : verbOf(each)));
   const counts = VERBS.flatMap((verb) => {
     const members = byVerb.get(verb) ?? [];
     const observedCount = members.filter(isSuppressedByObserveMode).length;

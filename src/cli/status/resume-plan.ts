@@ -1,5 +1,4 @@
 import type { ResumeCaveat, ResumePlan } from "../../agent/operations/resume-plan.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { listText } from "../../core/model/base/text.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { listPlans } from "./plan.ts";
@@ -18,7 +17,7 @@ const CAVEATS: Readonly<Record<ResumeCaveat, string>> = {
 
 /** The steps that a resume sets off, below the stacks that do not simply follow them. */
 export function listResumePlan({ caveats, plans }: ResumePlan, nowMs: number): PlanParts {
-  const lines = [...groupBy([...caveats], ([, caveat]) => caveat)].map(([caveat, entries]) => {
+  const lines = [...Map.groupBy([...caveats], ([, caveat]) => caveat)].map(([caveat, entries]) => {
     const text = `${CAVEATS[caveat]}: ${listText(entries.map(([name]) => name).toSorted(), NAMES_MAX)}`;
     return ["rollback-may-end", "removed", "unplanned"].includes(caveat)
       ? warningLine(text)

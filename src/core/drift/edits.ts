@@ -1,4 +1,3 @@
-import { groupBy } from "../model/base/group-by.ts";
 import { objectKey } from "../model/object/object-id.ts";
 import { type Drift, isScaledToZero } from "./drift.ts";
 import { isPathPrefixOf } from "./ownership/fields/pattern.ts";
@@ -16,8 +15,8 @@ type AttributedDrift = Pick<Drift, "id" | "class" | "path" | "live" | "manager" 
 export function groupIntoEdits<D extends AttributedDrift>(
   drifts: readonly D[],
 ): readonly (readonly D[])[] {
-  return [...groupBy(drifts, ({ id }) => objectKey(id)).values()].flatMap((ofObject) => {
-    const byManager = groupBy(ofObject, ({ manager }) => manager);
+  return [...Map.groupBy(drifts, ({ id }) => objectKey(id)).values()].flatMap((ofObject) => {
+    const byManager = Map.groupBy(ofObject, ({ manager }) => manager);
     return byManager.has("") ? [ofObject] : [...byManager.values()];
   });
 }

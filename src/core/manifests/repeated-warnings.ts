@@ -1,4 +1,3 @@
-import { groupBy } from "../model/base/group-by.ts";
 import { listText } from "../model/base/text.ts";
 import type { Warning } from "./manifest.ts";
 
@@ -7,7 +6,7 @@ const LOCATIONS_MAX = 3;
 
 /** One warning for each topic, with the number of repeats and the first few locations. */
 export function mergeRepeatedWarnings(warnings: readonly Warning[]): readonly Warning[] {
-  const groups = groupBy(warnings, ({ topic, what }) => topic ?? what);
+  const groups = Map.groupBy(warnings, ({ topic, what }) => topic ?? what);
   return [...groups.values()].flatMap(([first, ...repeats]) => {
     if (first === undefined) return [];
     const { where, what, code } = first;
@@ -30,7 +29,7 @@ const SUBJECT =
 
 /** Merges the merged warnings of several stacks, if they differ only in the objects that they name. */
 export function mergeWarningsOfStacks(warnings: readonly Warning[]): readonly Warning[] {
-  const groups = groupBy(warnings, ({ what }) =>
+  const groups = Map.groupBy(warnings, ({ what }) =>
     what.replace(REPEATS, "").replaceAll(SUBJECT, "$1$2"),
   );
   return [...groups].flatMap(([topic, group]) => {

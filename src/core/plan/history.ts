@@ -1,7 +1,6 @@
 import { recordTransferredAdditions } from "../drift/attribution.ts";
 import { recordReverts } from "../drift/fights/history.ts";
 import { appliedDigestOf } from "../manifests/inputs/render-digest.ts";
-import { groupBy } from "../model/base/group-by.ts";
 import { haveSameItems } from "../model/base/memoize.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { uidOf } from "../model/object/live-object.ts";
@@ -271,5 +270,5 @@ function backOff(
 }
 
 function indexEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  return groupBy(edges, (edge) => objectKey(edge.dependent));
+  return Map.groupBy(edges, (edge) => objectKey(edge.dependent));
 }

@@ -1,5 +1,4 @@
 import type { ClusterError } from "../model/base/errors.ts";
-import { groupBy } from "../model/base/group-by.ts";
 import { compareText } from "../model/base/text.ts";
 import { type JsonObject, textAt } from "../model/object/json.ts";
 import { createdAt, idOf, isTerminating, uidOf } from "../model/object/live-object.ts";
@@ -129,7 +128,7 @@ export function groupPods(
       return uids.includes(textAt(owner, "uid")) ? above : [...above, title];
     }
     const pods = findAllOwnedPods(workload, paths);
-    return [...groupBy(pods, (pod) => `${old.has(pod)} ${ownersOf(pod).join()}`)]
+    return [...Map.groupBy(pods, (pod) => `${old.has(pod)} ${ownersOf(pod).join()}`)]
       .toSorted(([a], [b]) => compareText(a, b))
       .map(([, members]) => ({
         owners: ownersOf(members[0] ?? {}),

@@ -1,6 +1,5 @@
 import { isByPeople } from "../drift/fights/fight.ts";
 import { takeFitting } from "../model/base/encoding.ts";
-import { groupBy } from "../model/base/group-by.ts";
 import { once } from "../model/base/memoize.ts";
 import {
   compareNewest,
@@ -21,7 +20,7 @@ const EARLIER_MAX = { edits: 100, bytes: 512 * 1024, fieldsPerEdit: 20, perField
 export class ReportLog {
   readonly #entries: readonly ReportEntry[];
   /** Lazy, because most passes find no drift. The last report's entry comes first in each group. */
-  readonly #byIdentity = once(() => groupBy(this.#entries, driftIdentity));
+  readonly #byIdentity = once(() => Map.groupBy(this.#entries, driftIdentity));
 
   constructor(previous: DriftReport | undefined) {
     this.#entries = [...(previous?.entries ?? []), ...(previous?.earlier ?? [])];
@@ -52,7 +51,7 @@ export class ReportLog {
       entries.map((each) => (this.isNews(each) ? undefined : this.#knownAs(each)[0])),
     );
     const ended = this.#entries.filter((each) => each.state !== "open" && !repeated.has(each));
-    const byField = groupBy(ended.toSorted(compareNewest), ({ id, path, manager }) =>
+    const byField = Map.groupBy(ended.toSorted(compareNewest), ({ id, path, manager }) =>
       JSON.stringify([id, path, manager]),
     );
     const edits = groupEdits(

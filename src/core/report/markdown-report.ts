@@ -1,5 +1,4 @@
 import { utf8Size } from "../model/base/encoding.ts";
-import { groupBy } from "../model/base/group-by.ts";
 import { capitalize } from "../model/base/sentences.ts";
 import { countText, escapeInvisibleCharacters, listText } from "../model/base/text.ts";
 import { readablePath } from "../model/object/pointer.ts";
@@ -90,7 +89,7 @@ const NAMES_MAX = 4;
 function describeManagers(entries: readonly ReportEntry[]): string {
   if (entries.length <= SHORT_REPORT_ENTRIES_MAX) return "";
   const objectCount = new Set(entries.map(({ id }) => id)).size;
-  const ranked = [...groupBy(entries, ({ manager }) => manager)]
+  const ranked = [...Map.groupBy(entries, ({ manager }) => manager)]
     .map(([manager, { length }]) => ({ manager, length }))
     .toSorted((a, b) => b.length - a.length || (a.manager < b.manager ? -1 : 1));
   const listedNames = ranked

@@ -1,5 +1,4 @@
 import { Index, uniqueBy } from "../../core/model/base/collections.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
@@ -146,7 +145,7 @@ export class Concealment {
   /** Conceals any data. The status of a hidden stack is left out. @param stacks Including hidden ones. */
   document(document: unknown, stacks: readonly PageStack[]): unknown {
     const byName = new Map(stacks.map((each) => [each.status.name, each]));
-    const children = groupBy(stacks, ({ status }) => status.parent);
+    const children = Map.groupBy(stacks, ({ status }) => status.parent);
     const conceal = (data: unknown, field?: string): unknown => {
       if (isStatus(data)) {
         const stack = this.#visible.has(data.name) ? byName.get(data.name) : undefined;

@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { LiveView } from "../../agent/manager/live-view.ts";
 import { ACTION_VERBS, type Action, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
@@ -52,7 +51,7 @@ export class UserView implements Visitor {
     if (this.#last?.total === stacks.length && haveSameItems(this.#last.shown, shown)) {
       return this.#last.document;
     }
-    const children = groupBy(stacks, ({ status }) => status.parent);
+    const children = Map.groupBy(stacks, ({ status }) => status.parent);
     this.#deps.owners.update(stacks);
     const concealed = shown.map((stack) => ({
       ...(shown.length === stacks.length
@@ -140,7 +139,7 @@ export class UserView implements Visitor {
     const stack = stacks.find(({ status }) => status.name === name);
     const isAllowed = await this.#rights.hasOn(stack ?? { namespace: "", status: { name } }, verb);
     if (!isAllowed || LOCAL_VERBS.includes(verb)) return isAllowed;
-    const children = groupBy(stacks, ({ status }) => status.parent);
+    const children = Map.groupBy(stacks, ({ status }) => status.parent);
     const descendants = new Set(children.get(name));
     for (const { status } of descendants) {
       for (const child of children.get(status.name) ?? []) descendants.add(child);

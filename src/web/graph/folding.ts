@@ -1,5 +1,4 @@
 import { sortedUnique } from "../../core/model/base/collections.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { type Group, groupItems } from "./grouping.ts";
 import { findDepths, type Outline } from "./outline.ts";
 
@@ -85,7 +84,7 @@ function mergeLinks(
   const notFirst = new Set(inner.map(({ to }) => to));
   const lastCounts = groups.map((each) => each.filter(({ key }) => !notLast.has(key)).length);
   const firstCounts = groups.map((each) => each.filter(({ key }) => !notFirst.has(key)).length);
-  const byBoxes = groupBy(
+  const byBoxes = Map.groupBy(
     outline.links,
     ({ from, to }) => (boxOf.get(from) ?? 0) * groups.length + (boxOf.get(to) ?? 0),
   );
@@ -94,7 +93,7 @@ function mergeLinks(
     const [from, to] = [Math.floor(pair / groups.length), pair % groups.length];
     if (from === to) continue;
     const wholeCount = (lastCounts[from] ?? 0) * (firstCounts[to] ?? 0);
-    const kinds = groupBy([...groupBy(links, ({ gate }) => gate)], ([, alike]) => {
+    const kinds = Map.groupBy([...Map.groupBy(links, ({ gate }) => gate)], ([, alike]) => {
       const outer = alike.filter((each) => !notLast.has(each.from) && !notFirst.has(each.to));
       const { size } = new Set(outer.map((each) => `${each.from}\n${each.to}`));
       return size === wholeCount ? lines.whole : lines.partial;
@@ -138,7 +137,7 @@ function chooseLines(
     .filter(({ to, gate }) => gate !== "" || boxCount <= LINKED_MAX || !urgent.has(to))
     .toSorted((a, b) => rankOf(a) - rankOf(b) || costOf(a) - costOf(b));
   // Each box gets its first line before any gets a second.
-  const inTurns = [...groupBy(candidates, ({ to }) => to).values()]
+  const inTurns = [...Map.groupBy(candidates, ({ to }) => to).values()]
     .flatMap((lines) => lines.map((line, turn) => ({ line, turn })))
     .toSorted((a, b) => a.turn - b.turn)
     .map(({ line }) => line);

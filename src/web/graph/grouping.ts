@@ -1,5 +1,4 @@
 import { findReachable, sortedUnique } from "../../core/model/base/collections.ts";
-import { addTo, groupBy } from "../../core/model/base/group-by.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Item, Outline } from "./outline.ts";
 
@@ -22,7 +21,7 @@ const HUBS = { countMax: 12, neighboursMin: 5 } as const;
 export function groupItems(outline: Outline, pinned: ReadonlySet<string>): readonly Group[] {
   const ends = findEnds(outline);
   const groups = groupTwins(outline, ends).flatMap((twins) => [
-    ...groupBy(twins, (item) => (pinned.has(item.key) ? item : "")).values(),
+    ...Map.groupBy(twins, (item) => (pinned.has(item.key) ? item : "")).values(),
   ]);
   if (groups.length <= OPEN_MAX) return groups;
   const groupOf = new Map(groups.flatMap((group) => group.map(({ key }) => [key, group] as const)));
@@ -33,7 +32,7 @@ export function groupItems(outline: Outline, pinned: ReadonlySet<string>): reado
   const fixed = groups.filter((group) => group.some(({ key }) => pinned.has(key)));
   const open = chooseOpen(groups, fixed, neighboursOf);
   const chains = findChains(groups, open, neighboursOf).map((chain) => chain.flat());
-  const folds = [...groupBy(chains, (chain) => describeSurroundings(chain, ends)).values()]
+  const folds = [...Map.groupBy(chains, (chain) => describeSurroundings(chain, ends)).values()]
     .map((alike) => alike.flat())
     .toSorted((a, b) => b.length - a.length);
   return [
@@ -49,8 +48,8 @@ type Ends = ReadonlyMap<string, readonly { key: string; text: string }[]>;
 function findEnds({ links }: Outline): Ends {
   const ends = new Map<string, { key: string; text: string }[]>();
   for (const { from, to, gate } of links) {
-    addTo(ends, from, { key: to, text: `before ${to} ${gate}` });
-    addTo(ends, to, { key: from, text: `after ${from} ${gate}` });
+    ends.getOrInsert(from, []).push({ key: to, text: `before ${to} ${gate}` });
+    ends.getOrInsert(to, []).push({ key: from, text: `after ${from} ${gate}` });
   }
   return ends;
 }
@@ -65,7 +64,7 @@ function describeSurroundings(group: Group, ends: Ends): string {
 /** Twins have the same links, so folding them loses none. */
 function groupTwins({ items }: Outline, ends: Ends): readonly Group[] {
   if (items.length <= UNFOLDED_MAX) return items.map((item) => [item]);
-  const twins = groupBy(
+  const twins = Map.groupBy(
     items,
     (item) => `${item.isMinor ? "" : item.family}\n${describeSurroundings([item], ends)}`,
   );

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { findStronglyConnectedComponents } from "../../core/rollout/graph/order/components.ts";
 
 /** What a graph consists of, without its states. */
@@ -40,7 +39,7 @@ interface Structure {
 
 /** The length of the longest chain before each item. The members of a cycle share a depth. */
 export function findDepths({ items, links }: Structure): ReadonlyMap<string, number> {
-  const incoming = groupBy(links, ({ to }) => to);
+  const incoming = Map.groupBy(links, ({ to }) => to);
   const before = new Map(
     items.map(({ key }) => [key, (incoming.get(key) ?? []).map(({ from }) => from)]),
   );

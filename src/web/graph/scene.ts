@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText, listText } from "../../core/model/base/text.ts";
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
@@ -107,7 +106,7 @@ export interface Fold {
 
 export function createScene(diagram: Diagram, states: States, paths: Paths): Scene {
   const { boxes, lines, boxOf } = diagram;
-  const holds = groupBy(states.holds, ({ from, to }) => `${boxOf.get(from)} ${boxOf.get(to)}`);
+  const holds = Map.groupBy(states.holds, ({ from, to }) => `${boxOf.get(from)} ${boxOf.get(to)}`);
   return {
     diagram,
     boxes: boxes.map((box) => describeBox(box, states, paths)),
@@ -165,7 +164,7 @@ const TONE_NAMES: Readonly<Record<GraphTone, string>> = {
 
 /** `1 failing`, `80 ready`: the most urgent first. */
 export function countTones(tones: readonly GraphTone[]): readonly (readonly [GraphTone, string])[] {
-  const groups = groupBy(tones, (tone) => tone);
+  const groups = Map.groupBy(tones, (tone) => tone);
   return TONES.flatMap((tone) => {
     const count = groups.get(tone)?.length;
     return count === undefined ? [] : [[tone, `${count} ${TONE_NAMES[tone]}`] as const];

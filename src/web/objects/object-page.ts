@@ -1,5 +1,4 @@
 import { objectPath } from "../../agent/runtime/page-paths.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { Inspection } from "../../core/report/inspection.ts";
@@ -75,7 +74,7 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
 async function renderEvents(inspection: Inspection): Promise<ElementContent> {
   try {
     const warnings = await inspection.readWarnings();
-    const alike = groupBy(warnings, ({ about, reason }) => `${about} ${reason}`);
+    const alike = Map.groupBy(warnings, ({ about, reason }) => `${about} ${reason}`);
     const shown = new Set([...alike.values()].flatMap((each) => each.slice(0, ALIKE_EVENTS_MAX)));
     const entries = warnings
       .filter((each) => shown.has(each))

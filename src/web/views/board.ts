@@ -1,5 +1,4 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
@@ -99,7 +98,7 @@ function renderBoard(context: StackContext): PageNode {
 
 function renderGroupToggles({ approval, name: stackName, objects }: PageStack["status"]): PageNode {
   const labels: Partial<Record<ObjectGroup, string>> = approval ? { moving: "Waiting" } : {};
-  const groups = groupBy(objects, (object) => appearanceOf(object).group);
+  const groups = Map.groupBy(objects, (object) => appearanceOf(object).group);
   function countOf(group: ObjectGroup): number {
     return groups.get(group)?.length ?? 0;
   }
@@ -147,7 +146,7 @@ function renderFilter(stackName: string): PageNode {
 
 /** Problems come first, in the order of the rollout. Of the ready objects, workloads come first. */
 function sortByUrgency(objects: readonly ObjectStatus[]): readonly ObjectStatus[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     objects.toSorted((a, b) => a.tier - b.tier),
     (each) => {
       const { group } = appearanceOf(each);

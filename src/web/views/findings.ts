@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
@@ -281,7 +280,7 @@ function renderRestart(restart: RestartStatus, context: StackContext): PageNode 
 /** Objects with the same explanation share an entry. */
 function listOrphans(context: StackContext): FindingList {
   const { status } = context.stack;
-  const groups = groupBy(status.orphans, (each) => explainOrphan(each, status));
+  const groups = Map.groupBy(status.orphans, (each) => explainOrphan(each, status));
   const entries = [...groups].map(([text, orphans]) => {
     const ids = orphans.map(({ id }) => id);
     const links = joinFirst(ids, ENTRIES_MAX, (id) => objectLink(context, id));

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
@@ -24,7 +23,7 @@ interface Traits {
 export type ListEntry = Traits & Triaged<PageStack>;
 
 function listNamespaces(objects: readonly ObjectStatus[]): readonly string[] {
-  return [...groupBy(objects, ({ id }) => parseObjectId(id)?.namespace ?? "")]
+  return [...Map.groupBy(objects, ({ id }) => parseObjectId(id)?.namespace ?? "")]
     .toSorted(([a, inA], [b, inB]) => inB.length - inA.length || compareText(a, b))
     .flatMap(([namespace]) => namespace || []);
 }

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
@@ -65,7 +64,7 @@ function listOptions(
   chosen: string,
   anyText: string,
 ): readonly Option[] {
-  const groups = groupBy(values, (each) => each);
+  const groups = Map.groupBy(values, (each) => each);
   return [...new Set(["", chosen, ...groups.keys()])]
     .toSorted(compareText)
     .map((each) => [each, each === "" ? anyText : `${each} (${groups.get(each)?.length ?? 0})`]);

@@ -1,4 +1,3 @@
-import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { NEED_NAMES } from "../../core/report/messages/triage.ts";
@@ -90,7 +89,7 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
   const [firstStack] = stacks;
   if (firstStack === undefined) return "No stacks";
   if (stacks.length === 1) return `${firstStack.status.name}: ${stackState(firstStack).text}`;
-  const needs = groupBy(triage(stacks), ({ need }) => need);
+  const needs = Map.groupBy(triage(stacks), ({ need }) => need);
   const urgent = needs.get("needs-person");
   const urgentText = urgent ? `, ${urgent.length} ${NEED_NAMES["needs-person"]}` : "";
   return `${needs.get("in-sync")?.length ?? 0} of ${countText(stacks.length, "stack")} in sync${urgentText}`;

@@ -1,5 +1,4 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
-import { groupBy } from "../../core/model/base/group-by.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
@@ -135,7 +134,7 @@ function findObjects(
       return hasWords(`${text} ${imageText}`, objectWords) ? { status, object } : [];
     });
   });
-  const groups = groupBy(matches, ({ status, object }) => appearanceIn(status, object).group);
+  const groups = Map.groupBy(matches, ({ status, object }) => appearanceIn(status, object).group);
   return (["stalled", "held", "moving", "ready"] as const).flatMap(
     (each) => groups.get(each) ?? [],
   );

@@ -1,5 +1,4 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
-import { addTo } from "../../core/model/base/group-by.ts";
 import { type Memos, once } from "../../core/model/base/memoize.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
@@ -80,8 +79,8 @@ export function createStackContext(
     const targets = new Map<string, EdgeView[]>();
     const dependents = new Map<string, EdgeView[]>();
     for (const { from, to, gate, origin } of [...edges, ...incoming]) {
-      addTo(targets, from, { id: to, gate, origin });
-      addTo(dependents, to, { id: from, gate, origin });
+      targets.getOrInsert(from, []).push({ id: to, gate, origin });
+      dependents.getOrInsert(to, []).push({ id: from, gate, origin });
     }
     return { targets, dependents };
   });

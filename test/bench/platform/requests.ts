@@ -1,6 +1,5 @@
 // Figures from the audit log.
 
-import { groupBy } from "../../../src/core/model/base/group-by.ts";
 import type { LoggedRequest } from "../cluster.ts";
 import { type Figure, seconds } from "../rows.ts";
 
@@ -10,7 +9,7 @@ const WRITE = /^(?:create|update|patch|delete|deletecollection) /;
 
 export function describeDiscovery(requests: readonly LoggedRequest[]): Figure {
   const discovery = requests.filter(({ verbAndResource }) => verbAndResource === "get discovery");
-  const paths = [...groupBy(discovery, ({ uri }) => uri.split(/[/?]/)[1])];
+  const paths = [...Map.groupBy(discovery, ({ uri }) => uri.split(/[/?]/)[1])];
   return {
     value: discovery.length,
     text: String(discovery.length),
@@ -40,7 +39,7 @@ export function describeLeases(requests: readonly LoggedRequest[], endMs: number
       WRITE.test(verbAndResource) && verbAndResource.endsWith(" leases") && code < 300,
   );
   if (renewals.length === 0) throw new Error("the audit log has no write to a Lease");
-  const gapsMs = [...groupBy(renewals, ({ name }) => name).values()].flatMap((group) =>
+  const gapsMs = [...Map.groupBy(renewals, ({ name }) => name).values()].flatMap((group) =>
     group.map(({ receivedAtMs }, index) => (group.at(index + 1)?.atMs ?? endMs) - receivedAtMs),
   );
   const value = gapsMs.filter((gapMs) => gapMs > RENEW_WITHIN_MS).length;

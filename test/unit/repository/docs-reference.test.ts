@@ -13,7 +13,6 @@ import { listErrorTexts, listUnadoptedTexts } from "../../../src/cli/explain/err
 import { CONDITION_TEXTS, listReasonTexts, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
 import type { CodeText } from "../../../src/cli/explain/topic.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
-import { groupBy } from "../../../src/core/model/base/group-by.ts";
 import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
 import { PHASE_NAMES } from "../../../src/core/report/messages/objects.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
@@ -129,7 +128,7 @@ function codeTable(
   columns: readonly (keyof typeof CODE_COLUMNS)[],
   texts: readonly (readonly [string, CodeText])[],
 ): string {
-  const groups = groupBy(texts, ([, text]) =>
+  const groups = Map.groupBy(texts, ([, text]) =>
     columns.map((column) => text[CODE_COLUMNS[column]]).join("\n"),
   );
   const rows = [...groups].map(([cells, codes]) => [

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import type { FieldRule, FieldTable } from "../../../src/core/compat/fields.ts";
 import { TOOLS } from "../../../src/core/config/children/tools.ts";
-import { groupBy } from "../../../src/core/model/base/group-by.ts";
 import { ROOT } from "./manual.ts";
 
 const INTRODUCTION = `# Flux and Argo CD fields
@@ -45,7 +44,7 @@ function section(kind: string, table: FieldTable): string {
     .toSorted(([a], [b]) => a.localeCompare(b, "en"));
   const rows = Object.entries(STATUSES).flatMap(([status, label]) => {
     const entriesWithStatus = entries.filter(([, rule]) => rule.status === status);
-    return [...groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(([note, fields]) => {
+    return [...Map.groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(([note, fields]) => {
       const result = status === "honoured" ? note || label : [label, note || []].flat().join(": ");
       return `| ${listFields(fields.map(([path]) => path))} | ${result} |`;
     });
@@ -63,7 +62,7 @@ function noteOf({ status, note, values }: FieldRule): string {
 /** Fields with the same parent are written as `ref.{branch,tag}`. */
 function listFields(paths: readonly string[]): string {
   const fields = paths.map((path) => path.replace(/^spec\./, ""));
-  return [...groupBy(fields, (field) => field.slice(0, field.lastIndexOf(".") + 1))]
+  return [...Map.groupBy(fields, (field) => field.slice(0, field.lastIndexOf(".") + 1))]
     .flatMap(([parent, siblings]) =>
       parent === "" || siblings.length === 1
         ? siblings

@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -71,7 +70,7 @@ export class ProtobufDecoder {
   ): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
     const names = this.#fieldNamesByType.get(wireTypeName) ?? new Map<number, string>();
-    const occurrencesByNumber = groupBy(readFields(message), (field) => field.number);
+    const occurrencesByNumber = Map.groupBy(readFields(message), (field) => field.number);
     const entries = [...occurrencesByNumber].flatMap(([number, fields]): [string, Json][] => {
       const name = names.get(number);
       const last = fields.at(-1);

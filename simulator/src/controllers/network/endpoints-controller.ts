@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -239,7 +238,7 @@ const ADDRESSES_MAX = 1_000;
  */
 function endpointsOf(service: JsonObject, pods: readonly ServicePod[], now: number): JsonObject {
   const listedPods = pods.filter((each) => !each.isTerminating).slice(0, ADDRESSES_MAX);
-  const groups = groupBy(listedPods, (pod) => canonicalText(pod.ports));
+  const groups = Map.groupBy(listedPods, (pod) => canonicalText(pod.ports));
   const subsets = [...groups.values()].map((group) => {
     const ready = group.filter((each) => each.isReady).map(addressOf);
     const notReady = group.filter((each) => !each.isReady).map(addressOf);

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -69,7 +68,7 @@ interface MergeOptions {
  * configuration. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
-  const liveItemsByKey = groupBy(live, (item) => itemKey(item, options.listSchema));
+  const liveItemsByKey = Map.groupBy(live, (item) => itemKey(item, options.listSchema));
   const configItems = config.map((item) => ({ item, key: itemKey(item, options.listSchema) }));
   const configKeys = new Set(configItems.map(({ key }) => key));
   const sharedIndices = configItems.flatMap(({ key }, index) =>

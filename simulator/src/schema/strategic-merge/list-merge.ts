@@ -1,4 +1,3 @@
-import { addTo } from "../../../../src/core/model/base/group-by.ts";
 import {
   canonicalText,
   isJsonEqual,
@@ -325,7 +324,8 @@ function deleteInPlace(
 ): { readonly backingArray: readonly Json[]; readonly length: number } {
   const indicesByKey = new Map<string, number[]>();
   for (const [index, item] of live.entries()) {
-    if (isJsonObject(item)) addTo(indicesByKey, mergeKeyString(item, mergeKey), index);
+    if (isJsonObject(item))
+      indicesByKey.getOrInsert(mergeKeyString(item, mergeKey), []).push(index);
   }
   const deletedIndices = new Set<number>();
   const staleTail: Json[] = [];

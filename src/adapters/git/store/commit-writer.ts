@@ -1,7 +1,6 @@
 import { writeObject } from "isomorphic-git";
 import pLimit from "p-limit";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { FileChange } from "../../../ports/proposal-branch-port.ts";
 import { atomicFs } from "./atomic-fs.ts";
 import { parseGitCommit } from "./commit-format.ts";
@@ -197,7 +196,7 @@ async function writeFolder(
   changes: readonly PathChange[],
 ): Promise<string> {
   const entries = await readEntries(writer.store, previous);
-  for (const [name, group] of groupBy(changes, ({ segments }) => segments[0] ?? "")) {
+  for (const [name, group] of Map.groupBy(changes, ({ segments }) => segments[0] ?? "")) {
     const entry = await writeEntry(writer, entries.get(name), group);
     // Git stores no empty folders.
     if (entry === undefined || entry.oid === EMPTY_TREE) entries.delete(name);

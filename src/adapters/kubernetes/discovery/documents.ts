@@ -1,4 +1,3 @@
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -28,7 +27,7 @@ export interface DiscoveredKind {
 export type KindIndex = ReadonlyMap<string, readonly DiscoveredKind[]>;
 
 export function indexKinds(kinds: readonly DiscoveredKind[]): KindIndex {
-  return groupBy(kinds, kindKey);
+  return Map.groupBy(kinds, kindKey);
 }
 
 /**

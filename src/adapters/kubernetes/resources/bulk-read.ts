@@ -1,6 +1,5 @@
 import pLimit from "p-limit";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { type Observation, unreadable } from "../../../core/model/object/observation.ts";
 
@@ -45,7 +44,10 @@ export async function readMany(
     if (!isListCheaper) return undefined;
     return limit(async () => reader.listNames(sample)).catch(tolerate(ClusterError));
   }
-  const groups = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
+  const groups = Map.groupBy(
+    refs,
+    ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`,
+  );
   // Namespaces have no namespace of their own, so their group's key ends in a space.
   const namespaceRefs = groups.get("v1 Namespace ") ?? [];
   // Namespaces are read first, because the other groups look up their namespace in

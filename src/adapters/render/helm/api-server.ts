@@ -4,7 +4,6 @@ import { createServer } from "node:http";
 import { devNull } from "node:os";
 import { ANY_API, type Capabilities } from "../../../core/manifests/render/api-use.ts";
 import { dataEntriesOf, type LookupRequest } from "../../../core/manifests/render/lookup.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { isSecret } from "../../../core/model/object/kind-family.ts";
 import { groupOf, versionOfApiVersion } from "../../../core/model/object/object-id.ts";
@@ -217,7 +216,7 @@ function groupListResponse(
   kindsByVersion: ReadonlyMap<string, readonly string[]>,
   isCore: boolean,
 ): JsonObject {
-  const items = [...groupBy([...kindsByVersion], ([apiVersion]) => groupOf(apiVersion))]
+  const items = [...Map.groupBy([...kindsByVersion], ([apiVersion]) => groupOf(apiVersion))]
     .filter(([name]) => (name === "") === isCore)
     .map(([name, versions]) => ({
       metadata: { name },

@@ -5,7 +5,6 @@ import type { HelmOptions, PostRenderer } from "../../../core/manifests/render/h
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
 import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import type { Builder } from "../build/builder.ts";
@@ -82,7 +81,7 @@ async function postRenderTexts(
   for (const each of documents) {
     runNames.set(each, await kustomizeRunOf(each.text, context.settings));
   }
-  const documentsByRun = groupBy(documents, (each) => runNames.get(each));
+  const documentsByRun = Map.groupBy(documents, (each) => runNames.get(each));
   for (const [runName, runDocuments] of documentsByRun) {
     results.push(runName === "none" ? runDocuments : await runKustomize(runDocuments, context));
   }

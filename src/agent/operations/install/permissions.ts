@@ -13,7 +13,6 @@ import { type Permission, RBAC_GROUP } from "../../../core/config/install/rbac.t
 import { autoscalerKindsOf } from "../../../core/drift/unmanaged/autoscalers.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Mode } from "../../../core/model/base/mode.ts";
 import { type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
 import { isBuiltInKind, POD_CONTROLLERS } from "../../../core/model/object/kind-family.ts";
@@ -336,7 +335,7 @@ function ownedWorkloadAccess(
     .map(({ target }) => target);
   const namespaces = namespacesOf(ids);
   const workloads = OWNED_KINDS.map(kindKeyOf).map(parseKind);
-  const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
+  const byGroup = Map.groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
   return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
     findWorkloadNamespaces(stubObjectOf(id), namespaces, health).flatMap((namespace) => {
       const intermediateOwners =

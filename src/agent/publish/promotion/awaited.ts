@@ -1,5 +1,4 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { addTo } from "../../../core/model/base/group-by.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
@@ -12,7 +11,8 @@ import { findRequiredStacks } from "./required-stacks.ts";
 function indexPromoters(stacks: StackSet): ReadonlyMap<string, readonly string[]> {
   const promoters = new Map<string, string[]>();
   for (const config of stacks.all) {
-    for (const { name } of findRequiredStacks(stacks, config)) addTo(promoters, name, config.name);
+    for (const { name } of findRequiredStacks(stacks, config))
+      promoters.getOrInsert(name, []).push(config.name);
   }
   return promoters;
 }

@@ -12,7 +12,6 @@ import {
 } from "../../../core/drift/proposals/proposal.ts";
 import type { ShownEdit } from "../../../core/drift/proposals/pull-request.ts";
 import { selectForPullRequest, sortNewestFirst } from "../../../core/drift/proposals/storage.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
 import { findUndoneCommits } from "../../adopt/undone-commits.ts";
 import type { RunningStack } from "../../children/running-stack.ts";
@@ -97,7 +96,7 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   if (revision === undefined || children === undefined) return undefined;
   const editable = pending.filter(({ stack }) => stack === undefined || children.has(stack));
   // The empty name stands for the top-level stack itself.
-  const byStack = groupBy(selectForPullRequest(editable), ({ stack = "" }) => stack);
+  const byStack = Map.groupBy(selectForPullRequest(editable), ({ stack = "" }) => stack);
   const own = { ...context, status: context.currentStatus() };
   // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
   const stacks = [["", own] as const, ...children].flatMap(([name, stack]) => {

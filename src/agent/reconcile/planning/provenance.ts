@@ -1,7 +1,6 @@
 import { appliedDigestOf } from "../../../core/manifests/inputs/render-digest.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { annotationOf } from "../../../core/model/object/live-object.ts";
@@ -80,7 +79,7 @@ export class Provenance {
     if (due.length > 0 && !this.isLookingUp) {
       await this.#deps.requests.run({ keys: [], send: async () => this.#lookUp(due, revision) });
     }
-    const byOrigin = groupBy([...marked], ([key, live]) => this.#assess(key, live));
+    const byOrigin = Map.groupBy([...marked], ([key, live]) => this.#assess(key, live));
     const copies = byOrigin.get("copy")?.map(([key]) => key) ?? [];
     for (const { where, what } of warnOfCopies(copies.filter((key) => !this.#copies.has(key)))) {
       this.#setup.ports.log.warn(`${where}: ${what}`, { stack: this.#setup.config.name });
@@ -136,7 +135,7 @@ export class Provenance {
   async #lookUp(objects: readonly [ObjectKey, JsonObject][], revision: string): Promise<void> {
     this.isLookingUp = true;
     try {
-      for (const [commit, group] of groupBy(objects, ([, live]) => commitOf(live))) {
+      for (const [commit, group] of Map.groupBy(objects, ([, live]) => commitOf(live))) {
         for (const [key, manifest] of await this.#readManifests(commit, group)) {
           const result = typeof manifest === "string" ? manifest : "found";
           this.#lookups.set(key, { commit, result, revision });

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
@@ -201,7 +200,7 @@ export class QueryRunner {
     // moved, this pass writes nothing.
     const fetch = once(async () => source.fetch());
     const results: QueryResult[] = [];
-    for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
+    for (const [commit, group] of Map.groupBy(queries, (each) => each.commit)) {
       const wantedDigests = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
       for (const [object, value] of await source.earlierManifests.read(
         commit,

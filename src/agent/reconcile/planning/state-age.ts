@@ -1,4 +1,3 @@
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import { createdAt } from "../../../core/model/object/live-object.ts";
 import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
@@ -155,7 +154,7 @@ export class StateAge {
   async #findNewerCommit(state: StoredState, observed: ObservedState): Promise<string | undefined> {
     const { ports, rules } = this.#setup;
     const writes = findUnrecordedWrites(state, { ...observed, rules, nowMs: ports.clock.now() });
-    for (const [commit, group] of groupBy(writes, (each) => each.commit)) {
+    for (const [commit, group] of Map.groupBy(writes, (each) => each.commit)) {
       if (group.some((each) => each.contradictsStatus)) return commit;
       const keys = group.map(({ key }) => key);
       if (!(await this.#deps.source.earlierManifests.isAnyStored(commit, keys))) return commit;

@@ -17,7 +17,6 @@ import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { ParsedFile, Warning } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, listAt } from "../../../core/model/object/json.ts";
@@ -227,7 +226,7 @@ export async function runByElement(
       for (const [index, each] of part.entries()) results.set(each, texts[index] ?? "");
     } catch (error) {
       if (!(error instanceof GeneratorError)) throw error;
-      const elements = [...groupBy(part, ({ parameters }) => parameters).values()];
+      const elements = [...Map.groupBy(part, ({ parameters }) => parameters).values()];
       if (elements.length > 1 && runsLeft >= 2) {
         runsLeft -= 2;
         await search(elements.splice(0, elements.length / 2).flat());

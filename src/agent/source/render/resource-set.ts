@@ -7,7 +7,6 @@ import { toTemplateRequests } from "../../../core/compat/flux/resource-set-templ
 import { dataOf } from "../../../core/manifests/inputs/data-objects.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import {
   isJsonObject,
@@ -63,7 +62,7 @@ export async function renderResourceSet(
   }
   const whole = await readOutputs(outputs, where, options);
   if (whole.problems.length === 0) return whole;
-  const byInput = groupBy(outputs, ({ input }) => input);
+  const byInput = Map.groupBy(outputs, ({ input }) => input);
   const problemsByInput = new Map<number, Problem>();
   const secrets = [...whole.secrets];
   for (const [input, own] of byInput) {

@@ -19,7 +19,6 @@ import {
 } from "../../../core/config/install/rbac.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { countText, shortCommit } from "../../../core/model/base/text.ts";
@@ -302,7 +301,7 @@ async function checkPermissions(
   ];
   // Group by stack and service account, because a child's declaration may name a different account at
   // each commit.
-  const requirementsByAccount = groupBy(requiredPermissions, ({ stack }) =>
+  const requirementsByAccount = Map.groupBy(requiredPermissions, ({ stack }) =>
     JSON.stringify([stack.name, stack.serviceAccount]),
   );
   for (const requirements of requirementsByAccount.values()) {

@@ -4,7 +4,6 @@ import { describeToolObject } from "../../../core/compat/tool.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
 import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { FindingCode, Problem } from "../../../core/model/base/problem.ts";
 import { descendsFrom } from "../../../core/plan/stacks/stack-set.ts";
 import type { OfflineResult } from "../../context/checkouts.ts";
@@ -82,7 +81,7 @@ export function countApplications(
       return { object: describeToolObject(tool.id), ...cannotRun(problem) };
     }),
   );
-  const applications = [...groupBy([...accepted, ...rejected], ({ object }) => object).values()]
+  const applications = [...Map.groupBy([...accepted, ...rejected], ({ object }) => object).values()]
     .map((all) => all.toSorted((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state)))
     .flatMap((all) => all.slice(0, 1));
   function inState(wanted: Assessment["state"]): readonly ExplainedObject[] {

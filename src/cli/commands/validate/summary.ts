@@ -1,5 +1,4 @@
 import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings.ts";
-import { groupBy } from "../../../core/model/base/group-by.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText, truncate } from "../../../core/model/base/text.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
@@ -26,7 +25,7 @@ function linesByReason(
   entries: readonly ExplainedObject[],
   link: string,
 ): readonly Line[] {
-  return [...groupBy(entries, ({ reason }) => reason)].map(([reason, group]) => [
+  return [...Map.groupBy(entries, ({ reason }) => reason)].map(([reason, group]) => [
     `${label}: ${listNames(group)}${link}${reason}`,
   ]);
 }
@@ -57,7 +56,7 @@ export function errorLines(problems: readonly Problem[]): readonly Line[] {
 }
 
 export function verdictLines(applications: Applications): readonly Line[] {
-  const byCause = groupBy(applications.errors, ({ reason }) => causeOf(reason));
+  const byCause = Map.groupBy(applications.errors, ({ reason }) => causeOf(reason));
   const lines = [...byCause.values()].map((group): Line => {
     const [{ object, reason } = { object: "", reason: "" }] = group;
     const isAboutEach = group.length > 1 && reason.startsWith(`${object} `);

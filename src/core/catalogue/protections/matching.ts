@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { isOperatorMark } from "../delivery/operators.ts";
 import { type Effect, PROTECTIONS, type Protection } from "./protections.ts";
@@ -11,7 +10,7 @@ export interface ProtectionMark extends Protection {
   readonly field: "labels" | "annotations";
 }
 
-const BY_KEY = groupBy(PROTECTIONS, ({ key }) => key);
+const BY_KEY = Map.groupBy(PROTECTIONS, ({ key }) => key);
 
 /** The values that Go's `strconv.ParseBool` reads as true. */
 const GO_TRUE_VALUE = /^(?:1|t|T|true|True|TRUE)$/;

@@ -1,5 +1,4 @@
 import { dequal } from "dequal";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import { baseNameOf, toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
@@ -18,16 +17,18 @@ export function findQualifiedObjects(
   const candidates = entries.filter(
     ({ object: { id, body } }) => id.kind.startsWith("Application") && namespaceIn(body) !== "",
   );
-  return [...groupBy(candidates, ({ object }) => baseNameOf(object))].flatMap(([name, group]) => {
-    const hasClash = new Set(group.map(({ object }) => object.id.namespace)).size > 1;
-    const owner = hasClash ? ownerOf(toStackName(name)) : undefined;
-    const isOwnerDeclared = group.some(({ object }) => dequal(object.id, owner));
-    return group.flatMap(({ object, argoNamespace }) => {
-      const { id } = object;
-      const isQualified =
-        dequal(id, ownerOf(toStackName(baseNameOf({ id, isQualified: true })))) ||
-        (isOwnerDeclared ? !dequal(id, owner) : hasClash && id.namespace !== argoNamespace);
-      return isQualified ? object : [];
-    });
-  });
+  return [...Map.groupBy(candidates, ({ object }) => baseNameOf(object))].flatMap(
+    ([name, group]) => {
+      const hasClash = new Set(group.map(({ object }) => object.id.namespace)).size > 1;
+      const owner = hasClash ? ownerOf(toStackName(name)) : undefined;
+      const isOwnerDeclared = group.some(({ object }) => dequal(object.id, owner));
+      return group.flatMap(({ object, argoNamespace }) => {
+        const { id } = object;
+        const isQualified =
+          dequal(id, ownerOf(toStackName(baseNameOf({ id, isQualified: true })))) ||
+          (isOwnerDeclared ? !dequal(id, owner) : hasClash && id.namespace !== argoNamespace);
+        return isQualified ? object : [];
+      });
+    },
+  );
 }

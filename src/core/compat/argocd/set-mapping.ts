@@ -2,7 +2,6 @@ import { PROFILES } from "../../catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { refuseEnvironments } from "../../config/environments/settings.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { checkFields } from "../fields.ts";
@@ -25,7 +24,7 @@ export function splitSet(
 ): readonly { readonly name: string; readonly spec: JsonObject }[] {
   const spec = objectAt(set.body, "spec") ?? {};
   const first = keyOfSource(spec);
-  const groups = groupBy(
+  const groups = Map.groupBy(
     listAt(spec, "generators"),
     (each) => keyOfSource({ generators: [each] }) ?? first,
   );

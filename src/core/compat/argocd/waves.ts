@@ -1,6 +1,5 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { type ArgoCluster, findOtherCluster } from "../../config/surroundings/cluster.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { isExcluded } from "../exclusion.ts";
 import { findRoot } from "../roots.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
@@ -41,7 +40,7 @@ function wavesOf(
       findRoot(each.id, parent) === undefined &&
       !declaresParent(each, parent),
   );
-  return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({
+  return Array.from(Map.groupBy(applications, waveOf), ([wave, members]) => ({
     wave,
     names: members.flatMap((each) => splitIntoStacks(each).map(({ name }) => name)).toSorted(),
   })).toSorted((a, b) => a.wave - b.wave);

@@ -2,7 +2,6 @@
 
 import { stringify } from "yaml";
 import { withoutUnset } from "../../config/values/settings.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { groupOf, kindKey } from "../../model/object/object-id.ts";
@@ -136,7 +135,7 @@ function mapNeeds(object: ToolObject, { dependsOn }: ResourceSetSpec): Mapping {
     .map((each) => ({ ...each, cel: each.ready === true ? each.readyExpr : "true" }));
   // A health rule covers a whole kind, so it tells the objects apart by name.
   const kinds = [
-    ...groupBy(needed, ({ apiVersion, kind }) => kindKey({ group: groupOf(apiVersion), kind })),
+    ...Map.groupBy(needed, ({ apiVersion, kind }) => kindKey({ group: groupOf(apiVersion), kind })),
   ];
   const health = kinds.flatMap(([kind, group]) => {
     const hasDefault = group.some(({ cel }) => cel === undefined);

@@ -2,7 +2,6 @@
 
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Parsed } from "../../model/base/problem.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
@@ -20,7 +19,7 @@ export function isMarked(body: JsonObject, name: string, value: string): boolean
 /** The rendered objects that the operator would apply. The first of an id wins. */
 export function selectObjects(manifests: readonly ParsedManifest[]): readonly ParsedManifest[] {
   const enabled = manifests.filter(({ body }) => !isMarked(body, "reconcile", "disabled"));
-  return [...groupBy(enabled, ({ id }) => objectKey(id)).values()].flatMap((all) =>
+  return [...Map.groupBy(enabled, ({ id }) => objectKey(id)).values()].flatMap((all) =>
     all.slice(0, 1),
   );
 }

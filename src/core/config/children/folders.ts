@@ -30,12 +30,12 @@ export function matchFolders(
 
 /** Matches the folder at the start of a path. As in a shell, `*` skips names that begin with a dot. */
 function compileFolderPattern(pattern: string, base: string): RegExp {
-  const prefix = pattern.startsWith("/") || base === "." ? "" : `${escapeRegex(base)}/`;
+  const prefix = pattern.startsWith("/") || base === "." ? "" : `${RegExp.escape(base)}/`;
   const chunks = normalizeFolder(pattern)
     .split(/\*+/)
     .map((chunk, index, { length }) => {
       const nextStarStartsName = index < length - 1 && (chunk === "" || chunk.endsWith("/"));
-      return escapeRegex(chunk) + (nextStarStartsName ? "(?!\\.)" : "");
+      return RegExp.escape(chunk) + (nextStarStartsName ? "(?!\\.)" : "");
     });
   return new RegExp(`^${prefix}${joinWithStars(chunks, "[^/]")}(?=/)`);
 }
@@ -45,11 +45,7 @@ function compileFolderPattern(pattern: string, base: string): RegExp {
  * @param starCharacter The character class that a `*` matches any number of times, such as `[^/]`.
  */
 export function globToRegexSource(pattern: string, starCharacter: string): string {
-  return joinWithStars(pattern.split(/\*+/).map(escapeRegex), starCharacter);
-}
-
-function escapeRegex(text: string): string {
-  return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+  return joinWithStars(pattern.split(/\*+/).map(RegExp.escape), starCharacter);
 }
 
 /**

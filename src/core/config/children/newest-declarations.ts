@@ -1,6 +1,5 @@
 import { dequal } from "dequal";
 import { isWithin } from "../../manifests/files/source-tree.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -112,7 +111,7 @@ export function listChangedChildren(a: Declarations, b: Declarations): readonly 
   return listDiffering(a, b, (declarations) => {
     const { children, dataObjects = [], toolObjects = [] } = declarations;
     const declaring = new Set(children.map(({ object }) => object));
-    const byName = groupBy(
+    const byName = Map.groupBy(
       [
         ...dataObjects.map(({ name, data }) => ({ name, content: data })),
         ...toolObjects.flatMap((each) =>
@@ -189,7 +188,7 @@ function listDiffering(
   function describeAll(declarations: Declarations): ReadonlyMap<string, unknown> {
     const describe = describerOf(declarations);
     const inGit = declarations.children.filter(({ environment }) => environment === undefined);
-    const byName = [...groupBy(inGit, ({ name }) => name)];
+    const byName = [...Map.groupBy(inGit, ({ name }) => name)];
     return new Map(byName.map(([name, same]) => [name, same.map(describe)]));
   }
   const [before, after] = [describeAll(a), describeAll(b)];

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseJson, textAt } from "../../model/object/json.ts";
@@ -23,7 +22,7 @@ export function findChildrenFromState(
   const unknownStates = [...states.values()].flatMap((each) =>
     each === "foreign" || names.has(each.name) ? [] : each,
   );
-  const byParent = groupBy(unknownStates, ({ parent }) => parent);
+  const byParent = Map.groupBy(unknownStates, ({ parent }) => parent);
   const stacks = [...knownStacks];
   const children: ChildConfig[] = [];
   // The loop appends to `stacks`, so it also visits the children that it finds.

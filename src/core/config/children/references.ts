@@ -1,7 +1,6 @@
 import { dequal } from "dequal";
 import { findConfiguredSource } from "../../compat/flux/configured-sources.ts";
 import type { ToolObject } from "../../compat/tool.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems, Memos } from "../../model/base/memoize.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { type StackConfig, toolChildDefaultsOf } from "../agent-config.ts";
@@ -44,7 +43,7 @@ export class ToolObjectIndex {
       const ids = [object.id, ...(TOOLS[object.tool].generatedIdsOf?.(object) ?? [])];
       return ids.map((id) => ({ object, stack, key: keyOf(id) }));
     });
-    this.#byKindAndName = groupBy(keyedEntries, ({ key }) => key);
+    this.#byKindAndName = Map.groupBy(keyedEntries, ({ key }) => key);
   }
 
   equals(other: ToolObjectIndex): boolean {

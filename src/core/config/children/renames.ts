@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { environmentKeyOf } from "../environments/settings.ts";
@@ -23,7 +22,7 @@ export function indexFormerNames(
   }
   // After two renames, the state of the first name may still exist.
   const newestFirst = undeclared.toSorted((a, b) => compareText(createdAt(b), createdAt(a)));
-  const byKey = groupBy(newestFirst, (each) => {
+  const byKey = Map.groupBy(newestFirst, (each) => {
     const state = states?.get(each.name);
     return state !== "foreign" && state?.hasRelease === true ? releaseKey(each) : filesKey(each);
   });

@@ -1,5 +1,4 @@
 import { SecretValues } from "../../manifests/inputs/secret-values.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
@@ -194,7 +193,7 @@ class TreeBuilder {
       (name) => configuredByName.get(name) ?? previous?.byName.get(name),
     );
     this.#stacks = [...configured];
-    this.#recordsByParent = groupBy(records, ({ parent }) => parent);
+    this.#recordsByParent = Map.groupBy(records, ({ parent }) => parent);
   }
 
   build(): StackTree {
@@ -219,7 +218,7 @@ class TreeBuilder {
     const declarations = this.#declarationsOf(parent);
     if (declarations === undefined) return;
     const names = this.#names;
-    const declarationsByName = groupBy(
+    const declarationsByName = Map.groupBy(
       this.#withoutFallbackFolderDeclarations(declarations, parent),
       ({ name }) => name,
     );

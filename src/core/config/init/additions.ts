@@ -5,7 +5,6 @@ import { clampPath } from "../../compat/flux/sources.ts";
 import { describeToolObject, type ToolObject } from "../../compat/tool.ts";
 import { ancestorsOf, type TreeEntry } from "../../manifests/files/source-tree.ts";
 import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type Json, type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
@@ -48,7 +47,7 @@ export function findMissingSources({
       .flatMap(({ object }) => (object && !object.problems ? readSourceUse(object) : []))
       .filter(({ id }) => toolObjects?.find(id, stack).length === 0),
   );
-  return [...groupBy(uses, ({ id }) => entryOf(id)).values()].flatMap((group) =>
+  return [...Map.groupBy(uses, ({ id }) => entryOf(id)).values()].flatMap((group) =>
     group.slice(0, 1).map(({ id }) => ({ id, paths: group.flatMap(({ paths }) => paths) })),
   );
 }

@@ -4,7 +4,6 @@ import { describeFinding } from "../../compat/fields.ts";
 import { guardSecrets } from "../../compat/secrets.ts";
 import type { Tool, ToolObject } from "../../compat/tool.ts";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
@@ -240,7 +239,7 @@ function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, st
   function ownNameOf(object: ToolObject): string {
     return isRelease(object) ? `${object.id.name}-release` : object.id.name;
   }
-  const byName = groupBy(objects, ownNameOf);
+  const byName = Map.groupBy(objects, ownNameOf);
   const usedNames = new Set(objects.filter(isRelease).flatMap(TOOLS.flux.stackNamesOf));
   return new Map(
     objects.map((object) => {

@@ -2,7 +2,6 @@ import { ancestorsOf, normalizeFolder, type TreeEntry } from "../../manifests/fi
 import { setField } from "../../manifests/inputs/generated/generated-fields.ts";
 import { gitUrlOf } from "../../manifests/render/published-chart.ts";
 import { sortedUnique, uniqueBy } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -168,7 +167,7 @@ export function findAliases(
   entries: readonly TreeEntry[],
 ): readonly string[] {
   const existingPaths = new Set(entries.flatMap(({ path }) => [path, ...ancestorsOf(path)]));
-  const byUrl = groupBy(specs, (spec) => textAt(spec, "source", "url") ?? "");
+  const byUrl = Map.groupBy(specs, (spec) => textAt(spec, "source", "url") ?? "");
   return [...byUrl].flatMap(([url, group]) => {
     const paths = group.flatMap(pathsOf).filter((path) => path !== ".");
     const existingCount = paths.filter((path) => existingPaths.has(path)).length;

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type Json, type JsonObject, textsAt } from "../../model/object/json.ts";
 
@@ -65,7 +64,7 @@ export function rulesByNamespace(
 ): ReadonlyMap<string, readonly JsonObject[]> {
   const granted = permissions.map((each) => ({ ...each, isOptional: false }));
   const sorted = minimalPermissions(granted).toSorted((a, b) => compareText(keyOf(a), keyOf(b)));
-  const byNamespace = groupBy(sorted, ({ namespace }) => namespace);
+  const byNamespace = Map.groupBy(sorted, ({ namespace }) => namespace);
   return new Map(
     [...byNamespace].map(([namespace, namespacePermissions]) => [
       namespace,
@@ -75,11 +74,11 @@ export function rulesByNamespace(
 }
 
 function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {
-  const byResourceAndName = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
+  const byResourceAndName = Map.groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
   // A rule grants every combination of its resources and names, so it may list either several
   // resources or several names. Unnamed permissions merge if their group and verbs match. Named
   // ones must also have the same resource.
-  const byRule = groupBy([...byResourceAndName.values()], (sameResource) =>
+  const byRule = Map.groupBy([...byResourceAndName.values()], (sameResource) =>
     sameResource
       .map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`)
       .join(),

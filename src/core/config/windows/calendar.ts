@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { memoizeByString } from "../../model/base/memoize.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
 import { TimeZones } from "../values/time-zone.ts";
@@ -119,7 +118,7 @@ export class WindowCalendar {
 /** A time before which no rollout may begin, or `undefined` if one may begin now. */
 function closedUntil(states: readonly EvaluatedWindow[], hasOverride: boolean): number | undefined {
   const denials = states.filter(({ window, isActive }) => window.kind === "deny" && isActive);
-  const allowGroups = groupBy(
+  const allowGroups = Map.groupBy(
     states.filter(({ window }) => window.kind === "allow"),
     ({ window }) => `${window.inheritedFrom ?? ""}/${window.group ?? ""}`,
   );

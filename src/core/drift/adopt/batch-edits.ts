@@ -1,6 +1,5 @@
 import { isCollection, isScalar } from "yaml";
 import type { Steps } from "../../manifests/yaml/steps.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { type DocumentEdit, planRemainingChange } from "./changes.ts";
 import {
@@ -102,7 +101,7 @@ function* tryBatch(
   );
   const edited = yield* parseWithBudget(text, budget);
   if (edited === undefined) return undefined;
-  const byDocument = groupBy(splicedEdits, ({ edit }) => edit.document);
+  const byDocument = Map.groupBy(splicedEdits, ({ edit }) => edit.document);
   const expected = editable.documents.map(({ value }, document) =>
     withChanges(
       value,

@@ -2,7 +2,6 @@ import { isMap, isNode, isScalar, isSeq } from "yaml";
 import type { ManifestLocation, ParsedManifest } from "../../manifests/manifest.ts";
 import { locateNode } from "../../manifests/yaml/document.ts";
 import type { Steps } from "../../manifests/yaml/steps.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type PathSegment, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditOutcome, editFile } from "./file-edits.ts";
@@ -50,7 +49,7 @@ export function* editByDocument(
   { edits, budget }: { readonly edits: readonly LocatedEdit[]; readonly budget: ParseBudget },
 ): Steps<{ readonly text: string; readonly outcomes: readonly EditResult[] }> {
   const parts = splitDocuments(file.text);
-  const byPart = groupBy(edits, ({ location }) =>
+  const byPart = Map.groupBy(edits, ({ location }) =>
     parts.findLast(({ linesBefore }) => linesBefore < location.line),
   );
   const manifests = parts.length === 1 ? file.manifests : undefined;

@@ -1,7 +1,6 @@
 import type { Manifest, ParsedManifest } from "../../manifests/manifest.ts";
 import { parseFileInSteps } from "../../manifests/parsing/file.ts";
 import type { Steps } from "../../manifests/yaml/steps.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type {
   AdoptableDrift,
@@ -30,7 +29,7 @@ export function* planAdoption<D extends AdoptableDrift>(
   const editsOrUnadopted = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
   const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? each : []));
   const unadopted = editsOrUnadopted.flatMap((each) => ("reason" in each ? each : []));
-  const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
+  const byFile = Map.groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const adoptions: Partial<Adoption<D>>[] = [];
   for (const [file, edits] of byFile) adoptions.push(yield* adoptInFile(file, edits, request));
   return joinAdoptions([{ unadopted }, ...adoptions], request.drifts);
@@ -98,7 +97,7 @@ function* adoptInFile<D extends AdoptableDrift>(
   const parsed = yield* parseFileInSteps({ path: file, text: original, profile });
   if (!parsed.ok) return refuseAll("no-safe-edit");
   const { manifests } = parsed.value;
-  const byName = groupBy(manifests, ({ id }) => keyWithoutNamespace(id));
+  const byName = Map.groupBy(manifests, ({ id }) => keyWithoutNamespace(id));
   const unadopted: UnadoptedDrift<D>[] = [];
   const edits = driftEdits.flatMap((each) => {
     const location = locationOf(each.manifest.id, byName);

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { countText, truncate } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
@@ -70,7 +69,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
 }
 
 function renderChanges(edited: readonly AdoptedDrift<ProposedDrift>[]): readonly string[] {
-  return [...groupBy(edited, ({ file }) => file).values()].flatMap((inFile) => {
+  return [...Map.groupBy(edited, ({ file }) => file).values()].flatMap((inFile) => {
     const drifts = inFile.map(({ drift }) => drift);
     const summary = `Changed by ${describeAuthors(drifts)}. In Git: ${describeLocation(inFile[0] ?? {})}.`;
     return [summary, "", ...renderEditDiff(drifts)];

@@ -1,6 +1,5 @@
 import { z } from "zod";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { maskCredentials, maskedName } from "../../model/base/masking.ts";
 import { canonicalText, type Json, parseStrictJson } from "../../model/object/json.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
@@ -177,7 +176,7 @@ export function parseProposals(stored: string): StoredProposals {
   const intact = entries.flatMap((each) =>
     each && !damaged.has(each.entry.edit ?? -1) ? each : [],
   );
-  const edits = [...groupBy(intact, ({ entry }) => editKeyOf(entry)).values()].flatMap(
+  const edits = [...Map.groupBy(intact, ({ entry }) => editKeyOf(entry)).values()].flatMap(
     (group): readonly (readonly ParsedEntry[])[] =>
       group[0]?.entry.edit === undefined
         ? groupIntoEdits(group.map((each) => ({ ...each.drift, ...each })))

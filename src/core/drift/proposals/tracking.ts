@@ -1,5 +1,4 @@
 import { dequal } from "dequal";
-import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
@@ -66,8 +65,8 @@ export function updateProposals(
 ): ProposalList {
   // `stack` marks a copy of a child's proposal, which `copyChildProposals` updates instead.
   const own = proposals.filter(({ stack }) => stack === undefined);
-  const earlierByObject = groupBy(own, objectOf);
-  const foundByObject = groupBy(scan.candidates, ({ drift }): string => objectKey(drift.id));
+  const earlierByObject = Map.groupBy(own, objectOf);
+  const foundByObject = Map.groupBy(scan.candidates, ({ drift }): string => objectKey(drift.id));
   const successors = new Map<ProposedEdit, ProposedEdit | undefined>();
   const added: ProposedEdit[] = [];
   for (const key of new Set([...earlierByObject.keys(), ...foundByObject.keys()])) {

@@ -1,5 +1,4 @@
 import type { Profile } from "../../catalogue/profiles/profiles.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -46,7 +45,7 @@ export function orderHooks(
   ];
   const stagedPositions = placements.map(({ own, root }) => ({ ...own, stage: root.stage }));
   return {
-    stages: [...groupBy(stagedPositions, ({ stage }) => stage).values()],
+    stages: [...Map.groupBy(stagedPositions, ({ stage }) => stage).values()],
     hookPrerequisites: new Set([
       ...manifests
         .filter((each) => findTwinRank(each) !== undefined)
@@ -58,7 +57,7 @@ export function orderHooks(
 }
 
 function indexDependencies(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  return groupBy(
+  return Map.groupBy(
     edges.filter((edge) => !edge.informational),
     (edge) => objectKey(edge.dependent),
   );
@@ -102,7 +101,7 @@ function rankPositions(
     .toSorted(
       (a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tieBreaker, b.tieBreaker),
     );
-  const stages = groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
+  const stages = Map.groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
   return [...stages.values()].flatMap((stageObjects, stage) =>
     stageObjects.map(({ position }) => ({ ...position, stage })),
   );
@@ -162,7 +161,7 @@ function findBindingEdges(
       .map(({ dependent }) => objectKey(dependent)),
   );
   const serviceAccountEdges = edges.filter(({ target }) => kindKey(target) === "ServiceAccount");
-  const bindings = groupBy(
+  const bindings = Map.groupBy(
     serviceAccountEdges.filter(
       ({ dependent }) =>
         isBinding(dependent) &&

@@ -1,5 +1,4 @@
 import { mapValues } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { objectAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { indexLabels, selectByLabels } from "../../model/object/label-index.ts";
@@ -30,7 +29,7 @@ export function findServiceEdges(
     return isAhead && labels !== undefined && id.group !== "batch" ? { ...placement, labels } : [];
   });
   const indexes = mapValues(
-    groupBy(workloads, ({ own }) => own.id.namespace),
+    Map.groupBy(workloads, ({ own }) => own.id.namespace),
     (group) => indexLabels(group, ({ labels }) => labels),
   );
   return manifests.flatMap(({ id, body, hook }) => {

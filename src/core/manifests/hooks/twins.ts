@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -82,7 +81,7 @@ function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   const hookKeys = new Set(manifests.filter(isHook).map(({ id }) => objectKey(id)));
   if (hookKeys.size === 0) return [];
   const candidates = manifests.filter(({ id }) => hookKeys.has(objectKey(id)));
-  return [...groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
+  return [...Map.groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
     const primary =
       group.find((each) => !isHook(each)) ??
       group.find(({ hook }) => !isSideHook(hook)) ??

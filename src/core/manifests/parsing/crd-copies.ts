@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { objectKey } from "../../model/object/object-id.ts";
@@ -14,7 +13,7 @@ export function mayHaveCopies({ id, rendering }: ParsedManifest): boolean {
  * The copy from `crds/` is preferred. Copies that differ are kept, to be reported as duplicates.
  */
 export function withoutCrdCopies(manifests: readonly Manifest[]): readonly Manifest[] {
-  const groups = groupBy(manifests.filter(mayHaveCopies), ({ id }) => objectKey(id));
+  const groups = Map.groupBy(manifests.filter(mayHaveCopies), ({ id }) => objectKey(id));
   const copies = new Set(
     [...groups.values()].flatMap((group) => {
       const preferredCopy =

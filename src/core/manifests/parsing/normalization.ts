@@ -2,7 +2,6 @@ import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import { findMarkWarnings } from "../../catalogue/protections/warnings.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { base64Of } from "../../model/base/encoding.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { pathText, quoted } from "../../model/base/text.ts";
 import {
@@ -105,10 +104,9 @@ const STRIPPED_PREFIXES: readonly {
 export function stripManifest(body: JsonObject, profile?: Profile): StrippedManifest {
   const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
-  const stripped = [...groupBy(strippedKeys, ({ field }) => JSON.stringify(field)).values()].reduce(
-    withoutKeys,
-    serverPaths.reduce(withoutPath, body),
-  );
+  const stripped = [
+    ...Map.groupBy(strippedKeys, ({ field }) => JSON.stringify(field)).values(),
+  ].reduce(withoutKeys, serverPaths.reduce(withoutPath, body));
   const warnings = [
     ...serverPaths
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))

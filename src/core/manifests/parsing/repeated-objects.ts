@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { textAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
@@ -21,7 +20,7 @@ export function withoutOverridden(
 } {
   const named = manifests.filter(({ body }) => textAt(body, "metadata", "name") !== undefined);
   const overridden = new Map<Manifest, Manifest>();
-  for (const group of groupBy(named, ({ id }) => objectKey(id)).values()) {
+  for (const group of Map.groupBy(named, ({ id }) => objectKey(id)).values()) {
     const [last, ...others] = group
       .toSorted(
         (a, b) =>

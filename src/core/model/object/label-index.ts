@@ -1,4 +1,3 @@
-import { addTo } from "../base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -24,7 +23,7 @@ export function indexLabels<Item>(
   const byPair = new Map<string, Item[]>();
   for (const item of items) {
     for (const [key, value] of Object.entries(labelsOf(item) ?? {})) {
-      if (typeof value === "string") addTo(byPair, pairText(key, value), item);
+      if (typeof value === "string") byPair.getOrInsert(pairText(key, value), []).push(item);
     }
   }
   return { items, labelsOf, byPair };

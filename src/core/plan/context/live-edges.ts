@@ -4,7 +4,6 @@ import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -236,7 +235,7 @@ export function findGitLockstepEdgesTo(context: PlanContext, target: ObjectKey):
 }
 
 function indexLockstep(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  return groupBy(
+  return Map.groupBy(
     edges.filter(({ gate }) => gate.kind === "lockstep"),
     ({ target }) => objectKey(target),
   );

@@ -2,7 +2,6 @@ import { TASK_KINDS } from "../../manifests/hook-annotations.ts";
 import type { RenderedObject } from "../../manifests/inputs/kept/rendered-strings.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { claimNameOf, claimTemplatesOf, ordinalsOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, isTerminating } from "../../model/object/live-object.ts";
@@ -107,7 +106,7 @@ function indexUsers({ graph, manifests }: DesiredState): {
     return user && isSource && refersTo(user, target) ? { user, key: objectKey(target) } : [];
   });
   return {
-    byTarget: groupBy(references, ({ key }) => key),
+    byTarget: Map.groupBy(references, ({ key }) => key),
     withClaims: lasting.filter(hasClaims),
   };
 }

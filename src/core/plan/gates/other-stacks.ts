@@ -1,6 +1,5 @@
 import { formatLocation, type Manifest } from "../../manifests/manifest.ts";
 import { findReachable } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -31,11 +30,11 @@ export function findExits({ edges, tiers }: Graph): Exits {
     gated.map(({ target }) => objectKey(target)).filter((key) => !tiers.has(key)),
   );
   if (targets.size === 0) return { targets, edgesFrom: new Map() };
-  const edgesTo = groupBy(gated, ({ target }) => objectKey(target));
+  const edgesTo = Map.groupBy(gated, ({ target }) => objectKey(target));
   const reached = findReachable(targets, (key) =>
     (edgesTo.get(key) ?? []).map(({ dependent }) => objectKey(dependent)),
   );
-  const edgesFrom = groupBy(
+  const edgesFrom = Map.groupBy(
     gated.filter(({ target }) => reached.has(objectKey(target))),
     ({ dependent }) => objectKey(dependent),
   );

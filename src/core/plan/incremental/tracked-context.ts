@@ -1,6 +1,5 @@
 import { dequal } from "dequal";
 import { setOrDelete } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -170,7 +169,7 @@ export class TrackedContext implements PlanContext {
     this.#gatedEdges = edges;
     if (isSame) return [];
     const previousEdges = this.#edgesFrom;
-    this.#edgesFrom = groupBy(edges, (edge) => objectKey(edge.dependent));
+    this.#edgesFrom = Map.groupBy(edges, (edge) => objectKey(edge.dependent));
     return findDifferentKeys(previousEdges, this.#edgesFrom);
   }
 

@@ -1,5 +1,4 @@
 import { findReachable } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type {
   ObjectStatus,
   OrphanStatus,
@@ -46,7 +45,7 @@ export function findUnfinishedWork(status: StackStatus): UnfinishedWork | undefi
  */
 export function findRefused({ objects, orphans, refusals }: StackStatus): ReadonlySet<string> {
   const waits = objects.flatMap(({ id, blockers }) => blockers.map(({ to }) => ({ id, to })));
-  const waitsByTarget = groupBy(waits, ({ to }) => to);
+  const waitsByTarget = Map.groupBy(waits, ({ to }) => to);
   return findReachable(
     [
       ...refusals.filter(({ code }) => code === "refused-component"),

@@ -1,6 +1,5 @@
 import { isFinishedTask } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { addTo } from "../../model/base/group-by.ts";
 import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -105,7 +104,7 @@ function indexDependents(
       if (edge.informational || !orphans.has(objectKey(target)) || !holdsPrune) continue;
       if (isInGit) edgesInGit.add(edgeKey(edge));
       else if (edgesInGit.has(edgeKey(edge))) continue;
-      addTo(byOrphan, objectKey(target), { id, isInGit, stack: stack ?? "", origin });
+      byOrphan.getOrInsert(objectKey(target), []).push({ id, isInGit, stack: stack ?? "", origin });
     }
     return problems;
   }
@@ -147,7 +146,7 @@ export function findOrphanNeeds(
       const key = objectKey(edge.dependent);
       const isBudget = edge.dependent.kind === "PodDisruptionBudget" && isFoundByLabels(edge);
       if (edge.informational || isBudget || live.get(key)?.isFinished === true) continue;
-      addTo(needs, key, objectKey(edge.target));
+      needs.getOrInsert(key, []).push(objectKey(edge.target));
     }
     return needs;
   });

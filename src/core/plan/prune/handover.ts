@@ -1,6 +1,5 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
@@ -93,14 +92,14 @@ function groupTrafficManifests(
   const trafficObjects = manifests.filter(
     ({ body, hook }) => hook === undefined && carriesTraffic(body),
   );
-  return groupBy(trafficObjects, ({ id }) => id.namespace);
+  return Map.groupBy(trafficObjects, ({ id }) => id.namespace);
 }
 
 function groupTrafficOrphans(
   prunable: readonly Orphan[],
 ): ReadonlyMap<string, readonly JsonObject[]> {
   const trafficObjects = prunable.map(({ object }) => object).filter(carriesTraffic);
-  return groupBy(trafficObjects, (object) => idOf(object).namespace);
+  return Map.groupBy(trafficObjects, (object) => idOf(object).namespace);
 }
 
 function carriesTraffic(body: JsonObject): boolean {

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
@@ -75,7 +74,7 @@ export function buildPruneInputs(
     context,
     orphans: orphansByKey,
     dependents: blockingDependents,
-    uses: groupBy(findOtherStackUses(context, orphansByKey), ({ target }) => target),
+    uses: Map.groupBy(findOtherStackUses(context, orphansByKey), ({ target }) => target),
     cyclicComponents: findOrphanCycles(
       new Map(prunable.map(({ key, ref }) => [key, ref.id])),
       blockingDependents,

@@ -1,6 +1,5 @@
 import { retentionOf } from "../../manifests/hooks/retention.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, countText } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, isTerminating } from "../../model/object/live-object.ts";
@@ -233,19 +232,24 @@ function countUnreplaced(orphans: readonly CountedOrphan[], snapshot: Snapshot):
     queries.push(...earlier.queries);
     return earlier.value === "lost";
   }
-  const unreplaced = [...groupBy(orphans, ({ ref }) => stemOf(ref.id))].flatMap(([stem, group]) => {
-    if (stem === "") return group;
-    const manifests = snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
-    // Only the newest is tried. If it was in Git beside an orphan, the older ones were too.
-    const unmatched = manifests.map(({ id }) => findLive(objectKey(id), snapshot)).toSorted(byAge);
-    const newestFirst = group.toSorted((a, b) => byAge(b.object, a.object));
-    return newestFirst.filter((orphan) => {
-      if (KUSTOMIZE_HASH.test(orphan.ref.id.name)) return manifests.length === 0;
-      const isReplaced = unmatched.length > 0 && replaces(unmatched.at(-1), orphan);
-      if (isReplaced) unmatched.pop();
-      return !isReplaced;
-    });
-  });
+  const unreplaced = [...Map.groupBy(orphans, ({ ref }) => stemOf(ref.id))].flatMap(
+    ([stem, group]) => {
+      if (stem === "") return group;
+      const manifests =
+        snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
+      // Only the newest is tried. If it was in Git beside an orphan, the older ones were too.
+      const unmatched = manifests
+        .map(({ id }) => findLive(objectKey(id), snapshot))
+        .toSorted(byAge);
+      const newestFirst = group.toSorted((a, b) => byAge(b.object, a.object));
+      return newestFirst.filter((orphan) => {
+        if (KUSTOMIZE_HASH.test(orphan.ref.id.name)) return manifests.length === 0;
+        const isReplaced = unmatched.length > 0 && replaces(unmatched.at(-1), orphan);
+        if (isReplaced) unmatched.pop();
+        return !isReplaced;
+      });
+    },
+  );
   return { value: unreplaced.length, queries };
 }
 
@@ -255,7 +259,7 @@ function byAge(a: JsonObject | undefined, b: JsonObject | undefined): number {
 }
 
 function groupByStem(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
-  return groupBy(manifests, ({ id }) => stemOf(id));
+  return Map.groupBy(manifests, ({ id }) => stemOf(id));
 }
 
 /** The key without its generated suffix; empty if there is none, or the kind is rarely renamed. */

@@ -1,5 +1,4 @@
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { createdAt, idOf } from "../../model/object/live-object.ts";
@@ -29,7 +28,7 @@ export function findMovedWorkloads(
 }
 
 function groupByImages(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
-  return groupBy(manifests, ({ body }) => imagesKey(body));
+  return Map.groupBy(manifests, ({ body }) => imagesKey(body));
 }
 
 /** The kind and the images without tags or digests. Empty for an object without containers. */

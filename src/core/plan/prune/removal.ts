@@ -1,7 +1,6 @@
 import { mayHoldPassword } from "../../catalogue/security/secret-producers.ts";
 import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
@@ -44,7 +43,7 @@ export function findAbandonedData(
   if (snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
   if (family?.removal !== undefined) return holders;
-  return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(
+  return [...Map.groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(
     ([namespace, namespaceHolders]) => {
       const namespaceOrphans = orphans.filter(({ ref }) => ref.id.namespace === namespace);
       if (namespaceOrphans.every(({ keepReason }) => keepReason !== undefined)) return [];

@@ -1,5 +1,4 @@
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, listAt, valueAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
@@ -22,8 +21,8 @@ export function indexCounterparts(manifests: readonly Manifest[], stack: string)
     nameVariantsOf(manifest.id, stack).map((name) => ({ name, manifest })),
   );
   return {
-    byName: groupBy(names, ({ name }) => name),
-    byImages: groupBy(manifests, ({ body }) => imagesKey(body)),
+    byName: Map.groupBy(names, ({ name }) => name),
+    byImages: Map.groupBy(manifests, ({ body }) => imagesKey(body)),
   };
 }
 

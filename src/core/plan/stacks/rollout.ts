@@ -1,5 +1,4 @@
 import { findReachable } from "../../model/base/collections.ts";
-import { addTo } from "../../model/base/group-by.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { nameChange } from "../../report/documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
@@ -180,8 +179,8 @@ function findObjectsToDowngradeFirst(
   const links = new Map<string, string[]>();
   for (const edge of edges.filter(({ informational }) => !informational)) {
     const [dependent, target] = [objectKey(edge.dependent), objectKey(edge.target)];
-    addTo(links, dependent, target);
-    if (edge.gate.kind === "lockstep") addTo(links, target, dependent);
+    links.getOrInsert(dependent, []).push(target);
+    if (edge.gate.kind === "lockstep") links.getOrInsert(target, []).push(dependent);
   }
   return findReachable(tooNewKeys, (key) => links.get(key) ?? []);
 }

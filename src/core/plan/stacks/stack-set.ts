@@ -2,7 +2,6 @@ import type { StackConfig } from "../../config/agent-config.ts";
 import { describeRef } from "../../config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
 import { findReachable } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 
@@ -11,8 +10,8 @@ export class StackSet {
   /** In the order of the configuration. */
   readonly all: readonly StackConfig[];
   readonly #indexByName = once(() => new Map(this.all.map(({ name }, index) => [name, index])));
-  readonly #stacksByPromotionKey = once(() => groupBy(this.all, promotionKey));
-  readonly #stacksByParent = once(() => groupBy(this.all, ({ parent }) => parent?.name));
+  readonly #stacksByPromotionKey = once(() => Map.groupBy(this.all, promotionKey));
+  readonly #stacksByParent = once(() => Map.groupBy(this.all, ({ parent }) => parent?.name));
 
   readonly #namesInCycles = once(() => findNamesInCycles(this));
 

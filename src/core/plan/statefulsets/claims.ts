@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import {
   claimNameOf,
   claimTemplatesOf,
@@ -253,7 +252,7 @@ function describeMismatches(mismatches: readonly Mismatch[], statefulSet: JsonOb
   const shownMismatches = mismatches
     .toSorted((a, b) => a.claim.length - b.claim.length || (a.claim < b.claim ? -1 : 1))
     .slice(0, NAMES_MAX);
-  const groups = groupBy(shownMismatches, ({ remedy, text }) => `${remedy} ${text}`);
+  const groups = Map.groupBy(shownMismatches, ({ remedy, text }) => `${remedy} ${text}`);
   const more = mismatches.length - shownMismatches.length;
   return [
     ...[...groups.values()].map((group) => describeGroup(group, idOf(statefulSet).namespace)),

@@ -1,5 +1,4 @@
 import { findReachable, sortedUnique } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
@@ -85,8 +84,8 @@ export function indexBystanders(
       to: objectKey(edge.target),
     }));
   const [byDependent, byTarget] = [
-    groupBy(edges, ({ from }) => from),
-    groupBy(edges, ({ to }) => to),
+    Map.groupBy(edges, ({ from }) => from),
+    Map.groupBy(edges, ({ to }) => to),
   ];
   const troubles = views.flatMap((view) =>
     listTroubles(view).map((trouble) => ({ trouble, view })),

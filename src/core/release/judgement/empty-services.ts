@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, listAt, valueAt } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
@@ -15,7 +14,10 @@ export function findEmptyServices(
   services: readonly JsonObject[],
   slices: readonly JsonObject[],
 ): readonly EmptyService[] {
-  const byService = groupBy(slices, (each) => labelOf(each, "kubernetes.io/service-name") ?? "");
+  const byService = Map.groupBy(
+    slices,
+    (each) => labelOf(each, "kubernetes.io/service-name") ?? "",
+  );
   return services.flatMap((service) => {
     const own = byService.get(idOf(service).name) ?? [];
     if (own.length === 0 || own.some(hasReadyEndpoint)) return [];

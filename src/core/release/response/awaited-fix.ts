@@ -1,7 +1,6 @@
 import { findProducedSecret } from "../../catalogue/security/secret-producers.ts";
 import { stableBodyOf } from "../../manifests/inputs/generated/generated-fields.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import {
   isJsonEqual,
   isJsonList,
@@ -143,7 +142,7 @@ function indexRevision(
   { associations, restarts }: Rules,
 ): { find(id: string): Manifest | undefined; listRead(reader: Manifest): readonly Json[] } {
   const byId = new Map<string, Manifest>(manifests.map((each) => [objectKey(each.id), each]));
-  const producers = groupBy(manifests, ({ id, body }) =>
+  const producers = Map.groupBy(manifests, ({ id, body }) =>
     objectKey(findProducedSecret(id, body) ?? id),
   );
   const associationIndex = indexAssociations(associations);

@@ -1,5 +1,4 @@
 import { ancestorsOf, isWithin, type TreeEntry } from "../../manifests/files/source-tree.ts";
-import { addTo } from "../../model/base/group-by.ts";
 
 /** Its text is masked. */
 export interface KnownCommit {
@@ -72,7 +71,7 @@ export class ChangedFiles {
 export function listIncluding({ commits }: RecentCommits, commit: string): ReadonlySet<string> {
   const children = new Map<string, string[]>();
   for (const { id, parents } of commits.values()) {
-    for (const parent of parents) addTo(children, parent, id);
+    for (const parent of parents) children.getOrInsert(parent, []).push(id);
   }
   const found = new Set([commit]);
   // The loop also visits the commits that it adds.

@@ -1,5 +1,4 @@
 import { CONTROL_KEYS, LAST_APPLIED } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { canonicalText } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
@@ -26,7 +25,7 @@ export type ReportEdit = readonly [ReportEntry, ...ReportEntry[]];
 
 /** Groups entries into edits, newest first. */
 export function groupEdits(entries: readonly ReportEntry[]): readonly ReportEdit[] {
-  const groups = groupBy(entries.toSorted(compareNewest), (each) => {
+  const groups = Map.groupBy(entries.toSorted(compareNewest), (each) => {
     const { id, manager, user, at, seenAt, state, action } = each;
     return JSON.stringify([id, manager, user, at, seenAt, state, action]);
   });

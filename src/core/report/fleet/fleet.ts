@@ -1,6 +1,5 @@
 import type { TreeEntry } from "../../manifests/files/source-tree.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, durationText } from "../../model/base/text.ts";
 import { webUrl } from "../messages/forge-urls.ts";
 import { STACK_GROUPS } from "../verdict/effects.ts";
@@ -59,7 +58,7 @@ function selectClusters(
   { clusters, labels }: FleetFilter,
 ): ReadonlyMap<string, readonly BranchReport[]> {
   const named = clusters.filter((each) => !/[*?[{]/.test(each)).map((name) => [name, []] as const);
-  const found = [...groupBy(reports, ({ cluster }) => cluster)];
+  const found = [...Map.groupBy(reports, ({ cluster }) => cluster)];
   const selected = [...new Map<string, readonly BranchReport[]>([...named, ...found])].filter(
     ([name, own]) => {
       // A cluster whose labels cannot be read stays, so that a filter cannot hide its failure.

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, countText, shortCommit, truncate } from "../../model/base/text.ts";
 import { commitPageUrl } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow } from "../messages/markdown.ts";
@@ -67,7 +66,7 @@ export function tabulateFleet({ clusters, waves = [] }: FleetDocument): readonly
       stack.verdict === "unknown" ? [] : { cluster: name, pageUrl, stack },
     ),
   );
-  const applications = [...groupBy(placements, ({ stack }) => stack.name)]
+  const applications = [...Map.groupBy(placements, ({ stack }) => stack.name)]
     .map(([name, places]) => ({ name, places, state: stateOf(places) }))
     .toSorted((a, b) => compareStates(a.state, b.state) || compareText(a.name, b.name));
   const problems = {
@@ -123,7 +122,7 @@ function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["row
   const all = clusters.flatMap(({ name, problems }) =>
     problems.map((problem) => ({ cluster: name, problem })),
   );
-  return [...groupBy(all, ({ problem }) => problem)].map(([problem, places]) => [
+  return [...Map.groupBy(all, ({ problem }) => problem)].map(([problem, places]) => [
     { text: ALL_STACKS },
     { text: STATE_NAMES.unknown, state: "unknown" },
     listClusters(places),
@@ -135,7 +134,7 @@ function listStackProblems(name: string, places: readonly Placement[]): FleetTab
   const affected = places
     .filter(({ stack }) => stack.verdict !== "in-sync")
     .toSorted((a, b) => compareStates(stateOfStack(a.stack), stateOfStack(b.stack)));
-  const groups = groupBy(affected, ({ stack }) => `${stateOfStack(stack)} ${stack.cause}`);
+  const groups = Map.groupBy(affected, ({ stack }) => `${stateOfStack(stack)} ${stack.cause}`);
   return [...groups.values()].map((group) => {
     const state = stateOf(group);
     const cause = { text: truncate(group[0]?.stack.cause ?? "", CAUSE_LENGTH_MAX) };
@@ -152,7 +151,7 @@ function cellOfCluster({ name, problems }: FleetCluster, places: readonly Placem
 /** One row for each different cell: the most urgent first, and then the most common. */
 function listVariants(name: string, places: readonly Placement[]): FleetTable["rows"] {
   const cells = places.map((place) => ({ cluster: place.cluster, cell: cellOf(place) }));
-  return [...groupBy(cells, ({ cell }) => cell.text).values()]
+  return [...Map.groupBy(cells, ({ cell }) => cell.text).values()]
     .flatMap((group) => (group[0] === undefined ? [] : [{ cell: group[0].cell, group }]))
     .toSorted(
       (a, b) => compareStates(a.cell.state, b.cell.state) || b.group.length - a.group.length,
@@ -208,7 +207,7 @@ export function summarizeFleet({ clusters }: FleetDocument): string {
   if (clusters.length === 0) {
     return "No report matches. An agent writes one with reports.status: true, on a branch under lockstep/.";
   }
-  const byState = groupBy(clusters, stateOfCluster);
+  const byState = Map.groupBy(clusters, stateOfCluster);
   const counts = SHOWN_STATES.flatMap((state) => {
     const count = byState.get(state)?.length;
     return count === undefined ? [] : [`${count} ${STATE_NAMES[state]}`];

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText, shortCommit, truncate } from "../../model/base/text.ts";
 import { webUrl } from "../messages/forge-urls.ts";
 import { explainPromotion } from "../messages/promotion.ts";
@@ -28,7 +27,7 @@ export function listWaves(
   isSelected: (file: StatusFile) => boolean,
   nowMs: number,
 ): readonly FleetWave[] {
-  const byTarget = groupBy(files, ({ promotion }) => promotion?.branch);
+  const byTarget = Map.groupBy(files, ({ promotion }) => promotion?.branch);
   const numbers = new Map<string | undefined, number>([[undefined, 1]]);
   function numberOf(branch: string | undefined): number {
     if (!numbers.has(branch)) {
@@ -39,7 +38,7 @@ export function listWaves(
     }
     return numbers.get(branch) ?? 1;
   }
-  const waves = [...groupBy(files, ({ branch }) => branch)].flatMap(([branch, all]) => {
+  const waves = [...Map.groupBy(files, ({ branch }) => branch)].flatMap(([branch, all]) => {
     const isConnected = byTarget.has(branch) || all.some(({ promotion }) => promotion);
     const own = all.filter(isSelected).toSorted((a, b) => compareText(a.cluster, b.cluster));
     if (branch === undefined || !isConnected || own.length === 0) return [];
@@ -59,9 +58,9 @@ function listPromotions(files: readonly StatusFile[], nowMs: number): readonly F
     return { cluster, ...rest, ...(url && { url }) };
   });
   // Of the stacks that are promoted together, only one has a state.
-  return [...groupBy(promotions, ({ branch, cluster }) => `${cluster} ${branch}`).values()].flatMap(
-    (group) => group.find(({ state }) => state) ?? group.slice(0, 1),
-  );
+  return [
+    ...Map.groupBy(promotions, ({ branch, cluster }) => `${cluster} ${branch}`).values(),
+  ].flatMap((group) => group.find(({ state }) => state) ?? group.slice(0, 1));
 }
 
 const STATES = ["held", "waiting", "proposed", "promoted", "failed"] as const;

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { memoizeScan, once } from "../../model/base/memoize.ts";
 import { kindKey, parseKind } from "../../model/object/object-id.ts";
 import type { ObjectStatus, Phase, StackStatus } from "../documents/status-document.ts";
@@ -99,5 +98,5 @@ export function withoutListedConditions(
 export function groupByTier(
   objects: readonly ObjectStatus[],
 ): readonly (readonly [tier: number, members: readonly ObjectStatus[]])[] {
-  return [...groupBy(objects, ({ tier }) => tier)].toSorted(([a], [b]) => a - b);
+  return [...Map.groupBy(objects, ({ tier }) => tier)].toSorted(([a], [b]) => a - b);
 }

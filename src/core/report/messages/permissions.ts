@@ -1,5 +1,4 @@
 import { type Denial, findMissingRule, parseDenial } from "../../model/base/denial.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { ErrorStatus } from "../documents/status-document.ts";
 
 type RequestError = Pick<ErrorStatus, "message" | "tenant">;
@@ -42,7 +41,7 @@ export function describeMissingPermissions(
     const denial = parseDenial(message);
     return denial === undefined ? [] : [{ ...denial, isTenant: tenant === true }];
   });
-  return [...groupBy(denials, ({ user }) => user)].map(([user, userDenials]) => {
+  return [...Map.groupBy(denials, ({ user }) => user)].map(([user, userDenials]) => {
     const actions = [...new Set(userDenials.map(({ action }) => action))].toSorted();
     const omittedCount = actions.length - ACTIONS_MAX;
     const actionsText = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;

@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { listText } from "../../model/base/text.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { NotificationEvent } from "../documents/notification.ts";
@@ -178,11 +177,13 @@ function findRootBlockers(
   const causes = (rootGates.length === 0 ? gates : rootGates).filter(
     ({ blocker }) => !explainedIds.has(blocker.to) && !isStackRollingOut(blocker),
   );
-  return [...groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(([first, ...more]) => {
-    if (first === undefined) return [];
-    const subject = listText([first.id], 1, more.length + 1);
-    return { text: `${subject} ${explainHeld(first.blocker, (id) => id)}` };
-  });
+  return [...Map.groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(
+    ([first, ...more]) => {
+      if (first === undefined) return [];
+      const subject = listText([first.id], 1, more.length + 1);
+      return { text: `${subject} ${explainHeld(first.blocker, (id) => id)}` };
+    },
+  );
 }
 
 /** The prunes that are held or unfinished, or else why a removed child still exists. */

@@ -1,6 +1,5 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { describeRef } from "../../config/git/ref.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { countText } from "../../model/base/text.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../diff/markdown.ts";
 import { distinctFailures, type Review, summarizeReview } from "../diff/review.ts";
@@ -59,7 +58,7 @@ export function withoutMovedOrphans(
   ownerOf: (id: string) => string | undefined,
 ): Review {
   const { orphans } = review;
-  const moves = [...groupBy(orphans, ({ id }) => ownerOf(id))].flatMap(([owner, moved]) =>
+  const moves = [...Map.groupBy(orphans, ({ id }) => ownerOf(id))].flatMap(([owner, moved]) =>
     owner === undefined
       ? []
       : `Stack ${markdownCode(owner)} takes over ${countText(moved.length, "object")}, without recreating ${moved.length === 1 ? "it" : "them"}.`,
@@ -81,7 +80,7 @@ export function joinReviews(stacks: readonly StackReview[], ref: string): Review
     notes: [],
     ref,
   };
-  const counts = [...groupBy(stacks, ({ change }) => change)]
+  const counts = [...Map.groupBy(stacks, ({ change }) => change)]
     .map(([change, { length }]) => `${countText(length, "stack")} ${change}`)
     .toSorted();
   const { changes, orphans, failures } = combinedReview;

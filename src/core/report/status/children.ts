@@ -1,5 +1,4 @@
 import type { Warning } from "../../manifests/manifest.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import {
   type ChildrenStatus,
@@ -173,7 +172,7 @@ function hasNoCommit({ notEnforcing, problems, refusals }: StackStatus): boolean
  */
 export function withLaggingChildren(statuses: readonly StackStatus[]): readonly StackStatus[] {
   const byName = new Map(statuses.map((each) => [each.name, each]));
-  const byParent = groupBy(statuses, ({ parent }) => parent);
+  const byParent = Map.groupBy(statuses, ({ parent }) => parent);
   for (const parent of statuses.filter((each) => each.inSync || hasNoCommit(each)).toReversed()) {
     const children = (byParent.get(parent.name) ?? []).filter(
       ({ environment }) => environment === parent.environment,

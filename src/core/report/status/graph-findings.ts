@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { type GraphFinding, isInvalidInput } from "../../plan/stacks/graph/finding.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { withVerdict } from "../verdict/assessment.ts";
@@ -22,7 +21,7 @@ export function withGraphFindings(
     return (kind === "duplicate" ? newcomer : undefined) ?? stacks[0];
   }
   const heldInCycles = new Set(plans.flatMap(({ cycles }) => cycles.flat()));
-  const byStack = groupBy(findings, stackOf);
+  const byStack = Map.groupBy(findings, stackOf);
   return plans.map((plan) => {
     const own = byStack.get(plan.name) ?? [];
     const problems = own.filter(isInvalidInput).map(({ problem }) => problem);

@@ -5,7 +5,6 @@ import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { withMissingRule } from "../../model/base/denial.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { mayDeclareVersion } from "../../model/object/kind-family.ts";
@@ -511,7 +510,7 @@ function summarizeRestarts({
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
     return step.restartsFor.map((source) => ({ source, consumer }));
   });
-  const newRestarts = [...groupBy(restarts, ({ source }) => source)].map(
+  const newRestarts = [...Map.groupBy(restarts, ({ source }) => source)].map(
     ([source, group]): RestartStatus => ({
       source,
       consumers: group.map(({ consumer }) => consumer),

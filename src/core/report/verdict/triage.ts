@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { once } from "../../model/base/memoize.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
@@ -57,7 +56,7 @@ export function triage<Stack extends ListedStack>(
     );
   const rootOf = traceCauses(cases);
   // A parent passes a chain on, but it stands for all its children, and so below no one cause.
-  const victims = groupBy(
+  const victims = Map.groupBy(
     cases.filter((each) => each.group !== "waiting" && rootOf(each).at !== each),
     (each) => rootOf(each).at,
   );
@@ -123,7 +122,7 @@ export function foldVictims<Entry extends Triaged>(
   entries: readonly Entry[],
 ): readonly (Entry & { readonly victims: readonly Entry[] })[] {
   const names = new Set<string | undefined>(entries.map(({ stack }) => stack.status.name));
-  const victims = groupBy(entries, ({ cause }) => cause);
+  const victims = Map.groupBy(entries, ({ cause }) => cause);
   return entries
     .filter(({ cause }) => !names.has(cause))
     .map((each) => ({ ...each, victims: victims.get(each.stack.status.name) ?? [] }));

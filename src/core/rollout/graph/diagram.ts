@@ -1,5 +1,4 @@
 import { uniqueBy } from "../../model/base/collections.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -64,8 +63,8 @@ function renderText({ stacks, cycles }: Diagram, elsewhere: string): readonly st
 
 function renderTiers({ name, nodes, edges }: StackGraph, elsewhere: string): readonly string[] {
   const ids = new Set(nodes.map(({ id }) => id));
-  const edgesByDependent = groupBy(edges, ({ from }) => from);
-  const lines = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
+  const edgesByDependent = Map.groupBy(edges, ({ from }) => from);
+  const lines = [...Map.groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) => [
     `step ${tier + 1}`,
     ...members.flatMap(({ id, mode }) => [
       `  ${id}${mode === undefined ? "" : ` (mode ${mode})`}`,
@@ -125,12 +124,12 @@ function renderMermaid({ stacks, cycles }: Diagram, elsewhere: string): readonly
   const stackIds = new Map(stacks.map(({ name }, index) => [name, name && `stack${index}`]));
   const blocks = stacks.flatMap(({ name, nodes }) => {
     const prefix = stackIds.get(name) ?? "";
-    const tiers = [...groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) =>
+    const tiers = [...Map.groupBy(nodes, ({ tier }) => tier)].flatMap(([tier, members]) =>
       subgraph(`${prefix}tier${tier}`, `step ${tier + 1}`, members.map(nodeLine)),
     );
     return name === "" ? tiers : subgraph(prefix, `stack ${name}`, tiers);
   });
-  const outsideBlocks = [...groupBy(outside, (each) => placeOf(each, elsewhere))].flatMap(
+  const outsideBlocks = [...Map.groupBy(outside, (each) => placeOf(each, elsewhere))].flatMap(
     ([place, members], index) => {
       const lines = members.map(({ to }) => nodeLine({ id: to }));
       return subgraph(`outside${index === 0 ? "" : index}`, place, lines);

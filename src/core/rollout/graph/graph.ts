@@ -1,5 +1,4 @@
 import { findHookEdges, orderHooks } from "../../manifests/hooks/order.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { checkControlValues } from "./annotations/control-values.ts";
@@ -104,7 +103,7 @@ export function cycleProblemsOf(
   component: CyclicComponent,
 ): readonly { readonly key: ObjectKey; readonly problem: Omit<Problem, "where"> }[] {
   const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
-  const membershipsByKey = groupBy(memberships, ({ id }) => objectKey(id));
+  const membershipsByKey = Map.groupBy(memberships, ({ id }) => objectKey(id));
   return component.members.flatMap((key) => {
     const cycles =
       membershipsByKey.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
@@ -121,7 +120,7 @@ function collectRejected(
   set: ObjectSet,
   objectProblems: readonly ObjectProblem[],
 ): ReadonlyMap<ObjectKey, readonly Problem[]> {
-  const byKey = groupBy(objectProblems, ({ object }) => objectKey(object.id));
+  const byKey = Map.groupBy(objectProblems, ({ object }) => objectKey(object.id));
   return new Map(
     [...set.byKey.keys()].flatMap((key) => {
       const problems = byKey.get(key)?.map(({ problem }) => problem);

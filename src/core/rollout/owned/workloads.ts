@@ -1,5 +1,4 @@
 import { rolloutFactsOf } from "../../catalogue/rollouts.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { countText } from "../../model/base/text.ts";
 import {
   canonicalText,
@@ -85,7 +84,7 @@ export function assessReplicaSetCutover(workloads: readonly RolloutStatus[]): Ve
     const oldPodsText = countText(findLivePods(oldReplicaSet).length, "old pod");
     return waiting("RollingOut", `ReplicaSet ${name}: ${oldPodsText} remaining`);
   }
-  const sameSelectorSets = [...groupBy(replicaSets, replicaSetGroupKeyOf).values()].find(
+  const sameSelectorSets = [...Map.groupBy(replicaSets, replicaSetGroupKeyOf).values()].find(
     ({ length }) => length > 1,
   );
   const names = sameSelectorSets?.map(({ object }) => idOf(object).name).join(", ");

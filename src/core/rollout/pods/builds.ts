@@ -1,4 +1,3 @@
-import { groupBy } from "../../model/base/group-by.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
@@ -17,9 +16,9 @@ export function findMixedImages(rollout: RolloutStatus): readonly MixedImage[] {
   // Each run of a CronJob may be meant to pull the newest build.
   if (rollout.pods.length < 2 || workloadFamilyOf(rollout.object) === "CronJob") return [];
   const pods = findPodRevisions(rollout).updated.filter((pod) => !isTerminating(pod));
-  return [...groupBy(pods.flatMap(listBuilds), ({ scope }) => scope).values()].flatMap(
+  return [...Map.groupBy(pods.flatMap(listBuilds), ({ scope }) => scope).values()].flatMap(
     (group): MixedImage | [] => {
-      const builds = [...groupBy(group, ({ digest }) => digest)].map(([digest, each]) => ({
+      const builds = [...Map.groupBy(group, ({ digest }) => digest)].map(([digest, each]) => ({
         digest,
         pods: each.map(({ pod }) => pod),
       }));

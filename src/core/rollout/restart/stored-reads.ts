@@ -1,6 +1,5 @@
 import { z } from "zod";
 import { takeFitting } from "../../model/base/encoding.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseStrictJson } from "../../model/object/json.ts";
 import type { SourceReads } from "./reads.ts";
@@ -35,7 +34,9 @@ export function renderReads(workloads: ReadsByWorkload): string | undefined {
 }
 
 function toStored(reads: SourceReads): z.output<typeof readsSchema> {
-  const groups = groupBy([...reads.readers], ([, read]) => (read === reads.content ? null : read));
+  const groups = Map.groupBy([...reads.readers], ([, read]) =>
+    read === reads.content ? null : read,
+  );
   // The schema drops `metadataValues` and puts the fields in a fixed order, so that equal records cause no write.
   return readsSchema.parse({
     ...reads,

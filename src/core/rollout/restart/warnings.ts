@@ -1,6 +1,5 @@
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import { groupBy } from "../../model/base/group-by.ts";
 import { listText } from "../../model/base/text.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -45,7 +44,7 @@ const CONSUMERS_MAX = 10;
 /** Warns once about each lost source, and names its consumers. */
 export function warnOfLostSources(lost: readonly LostSource[], agent: string): readonly Warning[] {
   const reported = lost.filter(({ loss }) => loss !== "optional");
-  return [...groupBy(reported, ({ id }) => objectKey(id))].map(([key, group]) => {
+  return [...Map.groupBy(reported, ({ id }) => objectKey(id))].map(([key, group]) => {
     const consumers = listText(group.map(({ consumer }) => consumer).toSorted(), CONSUMERS_MAX);
     const label = CONTROL_KEYS.watchedBy;
     const what = group.some(({ loss }) => loss === "deleted")

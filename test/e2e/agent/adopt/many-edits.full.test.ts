@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -115,7 +114,7 @@ async function editAndMerge(fixture: Fixture, edits: readonly FieldEdit[]): Prom
 /** Makes the edits as kubectl, and waits until a pull request proposes them. */
 async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Promise<void> {
   const { stack, clock } = fixture;
-  const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
+  const byObject = Map.groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
   const targets: ObjectAddress[] = [];
   await Promise.all(
     [...byObject.values()].map(async (objectEdits) => {

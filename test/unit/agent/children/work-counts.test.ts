@@ -1,7 +1,6 @@
 // What one child costs. A count may grow only for a reason that is worth it for thousands of children.
 
 import { expect, test, vi } from "vitest";
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
@@ -72,7 +71,7 @@ async function runCounting() {
         .map((line) => line.replace(/\/.*/, "")),
     ];
     return Object.fromEntries(
-      [...groupBy(lines, (each) => each)].map(([line, { length }]) => [line, length]),
+      [...Map.groupBy(lines, (each) => each)].map(([line, { length }]) => [line, length]),
     );
   }
   async function rest(): Promise<void> {

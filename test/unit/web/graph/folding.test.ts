@@ -1,7 +1,6 @@
 import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import { findReachable } from "../../../../src/core/model/base/collections.ts";
-import { groupBy } from "../../../../src/core/model/base/group-by.ts";
 import { heightOf } from "../../../../src/web/graph/boxes.ts";
 import { type Diagram, foldOutline } from "../../../../src/web/graph/folding.ts";
 import { BOX_WIDTH, layOut, loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
@@ -138,7 +137,7 @@ const cases = fc
   });
 
 function follow<End>(links: readonly { from: End; to: End }[]): (start: End) => Set<End> {
-  const outgoing = groupBy(links, ({ from }) => from);
+  const outgoing = Map.groupBy(links, ({ from }) => from);
   return (start) =>
     findReachable([start], (each) => (outgoing.get(each) ?? []).map(({ to }) => to));
 }

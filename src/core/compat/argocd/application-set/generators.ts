@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { type ArgoCluster, LOCAL_CLUSTER } from "../../../config/surroundings/cluster.ts";
 import { SECRET_TYPE_LABEL, UNREADABLE_ADVICE } from "../../../config/surroundings/objects.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import {
   canonicalText,
   isJsonObject,
@@ -339,7 +338,7 @@ function groupByKeys(
   parameterSets: readonly Parameters[],
   keys: readonly string[],
 ): ReadonlyMap<string, readonly Parameters[]> {
-  return groupBy(parameterSets, (each) =>
+  return Map.groupBy(parameterSets, (each) =>
     canonicalText(keys.map((key) => valueAt(each, key) ?? null)),
   );
 }

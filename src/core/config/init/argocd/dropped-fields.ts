@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { valueAt } from "../../../model/object/json.ts";
 import type { Declarations } from "../../children/declarations.ts";
 import { entryOf } from "../../values/entries.ts";
@@ -20,7 +19,7 @@ export function findDroppedFields(
         .filter(({ status }) => status === "unknown")
         .map((each) => ({ ...each, live: liveBodies.get(entryOf(id)) })),
     );
-  return [...groupBy(uses, ({ field }) => field)].flatMap(([field, group]) =>
+  return [...Map.groupBy(uses, ({ field }) => field)].flatMap(([field, group]) =>
     group.every(({ live, steps }) => live && valueAt(live, ...steps) === undefined) ? field : [],
   );
 }

@@ -1,5 +1,4 @@
 import { namespaceIn } from "../../../compat/argocd/surroundings.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { compareText } from "../../../model/base/text.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { idOf, isTerminating } from "../../../model/object/live-object.ts";
@@ -32,7 +31,7 @@ export function declaresStacks(id: Pick<ObjectId, "group" | "kind">): boolean {
 /** Argo CD's own namespace. Of several, the one with the most Applications. */
 function findInstallationNamespace(bodies: readonly JsonObject[]): string {
   const applications = bodies.filter((each) => declaresStacks(idOf(each)));
-  const counts = groupBy(applications, controllerNamespaceOf);
+  const counts = Map.groupBy(applications, controllerNamespaceOf);
   const ofProjects = bodies
     .filter((each) => kindKey(idOf(each)) === PROJECT || idOf(each).name === "argocd-cm")
     .map(namespaceIn);

@@ -2,7 +2,6 @@
 
 import { isOci, isPublishedChart, sourcesOf } from "../../../compat/argocd/sources.ts";
 import { isWithin, normalizeFolder } from "../../../manifests/files/source-tree.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import {
   isJsonObject,
   type Json,
@@ -35,7 +34,7 @@ function collectSources(value: Json | undefined): readonly JsonObject[] {
 }
 
 export function findMostCommon(texts: readonly string[]): string | undefined {
-  return [...groupBy(texts, (each) => each)].toSorted(
+  return [...Map.groupBy(texts, (each) => each)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   )[0]?.[0];
 }

@@ -1,7 +1,6 @@
 import { listsPullRequests } from "../../../compat/argocd/application-set/pull-requests.ts";
 import { type ConfiguredRoot, checkRootCopy, ROOTS_FILE } from "../../../compat/roots.ts";
 import type { ToolObject } from "../../../compat/tool.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
 import type { StackConfig } from "../../agent-config.ts";
@@ -233,7 +232,7 @@ function indexDeclared({
       .filter(({ file }) => stack.parent !== undefined || file !== ROOTS_FILE)
       .map((object) => ({ top: topEntryOf(stack, tree), object })),
   );
-  return groupBy(found, ({ object }) => entryOf(object.id));
+  return Map.groupBy(found, ({ object }) => entryOf(object.id));
 }
 
 /** The object that has created each one, by its owner reference, its tracking, or the other's status. */

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { compareElements, elementKey, type FieldPath, type PathElement } from "./path.ts";
 
 /** A node in the tree of a `FieldSet`. */
@@ -31,7 +30,7 @@ export const EMPTY_SET: FieldSet = { nodes: new Map() };
 export function fieldSetOf(paths: readonly FieldPath[], depth = 0): FieldSet {
   const longerPaths = paths.filter((path) => path.length > depth);
   if (longerPaths.length === 0) return EMPTY_SET;
-  const groups = groupBy(longerPaths, (path) => elementKeyAt(path, depth));
+  const groups = Map.groupBy(longerPaths, (path) => elementKeyAt(path, depth));
   const nodes = new Map<string, FieldNode>();
   for (const [key, group] of groups) {
     const element = group[0]?.[depth];

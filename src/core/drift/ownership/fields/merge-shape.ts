@@ -1,4 +1,3 @@
-import { addTo } from "../../../model/base/group-by.ts";
 import { type FieldNode, type FieldSet, isLeaf } from "./field-set.ts";
 import type { FieldPath } from "./path.ts";
 
@@ -33,7 +32,7 @@ export function shapeOf(sets: readonly FieldSet[]): MergeShape {
   let keyNames: readonly string[] | undefined;
   let isSetList = false;
   for (const node of sets.flatMap(({ nodes }) => [...nodes.values()])) {
-    if (node.element.kind === "field") addTo(fields, node.element.name, node);
+    if (node.element.kind === "field") fields.getOrInsert(node.element.name, []).push(node);
     if (node.element.kind === "key") {
       keyNames ??= [...node.element.keys.keys()];
       items.push(node);

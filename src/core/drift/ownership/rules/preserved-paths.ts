@@ -1,6 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
 import { CONTROL_KEYS, CONTROL_PREFIXES, RESTARTED_AT } from "../../../model/base/control-keys.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 
@@ -294,5 +293,5 @@ function patternsByRoot(kind: string): ReadonlyMap<string, readonly string[]> {
   const patterns = PRESERVED_PATHS.flatMap(({ kinds, paths }) =>
     kinds === undefined || kinds.includes(kind) ? paths : [],
   );
-  return groupBy(patterns, rootOf);
+  return Map.groupBy(patterns, rootOf);
 }

@@ -1,7 +1,6 @@
 import type { Cryptography } from "../../../model/base/cryptography.ts";
 import type { Digest } from "../../../model/base/digest.ts";
 import { base64Of, decodeBase64Bytes, encodeBase64Bytes } from "../../../model/base/encoding.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
 import { TASK_KINDS } from "../../hook-annotations.ts";
 import { isPodMetadata } from "../generated/generated-fields.ts";
@@ -292,9 +291,9 @@ export function propagatePasswordEdits(
       !isBlock(rendered),
   );
   const results = new Map<GeneratedText, GeneratedText>();
-  for (const copies of groupBy(values, ({ rendered }) => rendered).values()) {
+  for (const copies of Map.groupBy(values, ({ rendered }) => rendered).values()) {
     if (new Set(copies.map(({ value }) => value)).size === 1) continue;
-    const copiesByWriter = groupBy(copies, ({ source }) => writerOf(source));
+    const copiesByWriter = Map.groupBy(copies, ({ source }) => writerOf(source));
     const edits = copiesByWriter.get("other") ?? copiesByWriter.get("both") ?? [];
     // A user who edited several copies may have meant them to differ, as with an escaped password.
     if (new Set(edits.map(({ value }) => value)).size > 1) continue;

@@ -1,7 +1,6 @@
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import type { Cryptography } from "../../../model/base/cryptography.ts";
 import type { Digest } from "../../../model/base/digest.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { pathText } from "../../../model/base/text.ts";
 import { formatTime, timeText } from "../../../model/base/time.ts";
@@ -95,12 +94,12 @@ export async function chooseGeneratedValues(
     ),
     ...holdLostValues(all.filter(({ field }) => field.pinned === undefined)),
   ];
-  const textsByObject = groupBy(texts, ({ object }) => object);
+  const textsByObject = Map.groupBy(texts, ({ object }) => object);
   const results = objects.map((object) => {
     const result = toKeptObject(object, textsByObject.get(object) ?? []);
     return [object, withHashInputs(object, result, hashed.inputHashes.get(object))] as const;
   });
-  const problems = groupBy(texts.flatMap(describeHoldReason), ({ key }) => key);
+  const problems = Map.groupBy(texts.flatMap(describeHoldReason), ({ key }) => key);
   return {
     objects: new Map(results),
     held: new Map([...problems].map(([key, each]) => [key, each.map(({ problem }) => problem)])),

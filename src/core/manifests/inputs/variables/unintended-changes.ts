@@ -1,7 +1,6 @@
 // Substitution follows Flux's rules even where the author probably meant the text as written.
 // These cases get a warning.
 
-import { groupBy } from "../../../model/base/group-by.ts";
 import { listText, pathText } from "../../../model/base/text.ts";
 import type { Json, PathSegment } from "../../../model/object/json.ts";
 
@@ -37,7 +36,7 @@ export function describeUnintendedChanges(
   unintendedChanges: readonly UnintendedChange[],
 ): readonly { readonly path: readonly PathSegment[]; readonly what: string }[] {
   return Array.from(
-    groupBy(unintendedChanges, ({ cause }) => cause),
+    Map.groupBy(unintendedChanges, ({ cause }) => cause),
     ([cause, group]) => {
       const fields = [...new Set(group.map(({ path }) => pathText(path)))];
       return { path: group[0]?.path ?? [], what: MESSAGES[cause](listText(fields, FIELDS_MAX)) };

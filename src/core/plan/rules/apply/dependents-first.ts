@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import { type Edge, isReversible, unmergeEdge } from "../../../rollout/graph/model/edge.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
@@ -70,7 +69,7 @@ function mayWaitForDependents(subject: GateSubject): boolean {
 
 /** The edges whose order is reversed, by target. */
 function indexReversibleEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  return groupBy(edges.flatMap(unmergeEdge).filter(isReversible), ({ target }) =>
+  return Map.groupBy(edges.flatMap(unmergeEdge).filter(isReversible), ({ target }) =>
     objectKey(target),
   );
 }
@@ -87,7 +86,9 @@ function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey,
     const progressText = item && describeUnfinishedRollback(item, context);
     return item && progressText ? [{ key, to: item.manifest.id, have: progressText }] : [];
   });
-  const edgesFrom = groupBy([...edgesTo.values()].flat(), ({ dependent }) => objectKey(dependent));
+  const edgesFrom = Map.groupBy([...edgesTo.values()].flat(), ({ dependent }) =>
+    objectKey(dependent),
+  );
   const blockers = new Map<ObjectKey, Blocker>();
   // The loop appends to the list that it iterates over, so the search is breadth-first and names
   // the nearest dependent.

@@ -3,7 +3,6 @@ import type { StackConfig } from "../../../config/agent-config.ts";
 import type { Manifest } from "../../../manifests/manifest.ts";
 import { indexOfKey } from "../../../manifests/parsing/reassembly.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import type { Memos } from "../../../model/base/memoize.ts";
 import type { Mode } from "../../../model/base/mode.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
@@ -57,7 +56,7 @@ export function modeIn({ stack, manifest }: Definition): Mode {
 }
 
 function indexGatedEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
-  return groupBy(
+  return Map.groupBy(
     edges.filter(({ informational }) => !informational),
     ({ dependent }) => objectKey(dependent),
   );

@@ -1,6 +1,5 @@
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { uniqueBy } from "../../../model/base/collections.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { Memos, once } from "../../../model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import { cycleProblemsOf } from "../../../rollout/graph/graph.ts";
@@ -43,7 +42,7 @@ export function joinGraphs(stacks: readonly RenderedStack[], isComplete: boolean
   const all = stacks.flatMap((stack) =>
     stack.desired.manifests.flatMap((each) => definitionOf(stack, each, memos) ?? []),
   );
-  const definitions = groupBy(all, ({ manifest }) => objectKey(manifest.id));
+  const definitions = Map.groupBy(all, ({ manifest }) => objectKey(manifest.id));
   const outgoing = stacks.flatMap((each) => listOutgoingEdges(each, definitions));
   const components = findCyclesAcrossStacks(
     outgoing.map(({ edge }) => objectKey(edge.target)),

@@ -1,6 +1,5 @@
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { indexOfKey } from "../../../manifests/parsing/reassembly.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
 import { StackSet } from "../stack-set.ts";
@@ -28,7 +27,7 @@ export function findReversedEdges(
     stacks.map((each) => [each.config.name, each.desired.manifests]),
   );
   const gated = outgoing.filter(({ edge }) => !edge.informational);
-  return [...groupBy(gated, ({ targetStack }) => configs.get(targetStack ?? ""))].flatMap(
+  return [...Map.groupBy(gated, ({ targetStack }) => configs.get(targetStack ?? ""))].flatMap(
     ([later, edges]) => {
       if (later === undefined) return [];
       const earlierNames = new Set(configs.withDependencies([later]).map(({ name }) => name));

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { objectAt, textAt } from "../../../model/object/json.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
@@ -23,7 +22,9 @@ export function findChangeRuleEdges(set: ObjectSet, findings: Findings): readonl
     const expected = "letters, digits, `.`, `_`, `-` and `/`";
     findings.reject(object, key, { what: `has the value "${text}"`, expected });
   }
-  const membersByGroup = groupBy(groups, ({ object, text }) => expandPlaceholders(text, object));
+  const membersByGroup = Map.groupBy(groups, ({ object, text }) =>
+    expandPlaceholders(text, object),
+  );
   const edges: Edge[] = [];
   for (const { object, key, text } of findAnnotations(set, RULE_KEY, findings)) {
     const [, action, order, memberAction, rawGroup = ""] = RULE.exec(text) ?? [];

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { valueAt } from "../../../model/object/json.ts";
 import {
   kindKey,
@@ -37,7 +36,7 @@ export function findWaveEdges(
     set,
     new Map(nonExempt.map(({ object, wave }) => [objectKey(object.id), wave ?? 0])),
   );
-  const objectsByWave = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
+  const objectsByWave = [...Map.groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
     .toSorted(([a], [b]) => a - b)
     .map(([, members]) => members);
 

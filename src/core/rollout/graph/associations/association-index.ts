@@ -1,7 +1,6 @@
 import { CATALOGUE } from "../../../catalogue/catalogue.ts";
 import { kindPatternsOf } from "../../../catalogue/schema/entries.ts";
 import type { AssociationEntry, ReferenceEntry } from "../../../catalogue/schema/integration.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { once } from "../../../model/base/memoize.ts";
 import { parseKind } from "../../../model/object/object-id.ts";
 import type { Edge } from "../model/edge.ts";
@@ -64,7 +63,7 @@ const indexBuiltIn = once(() => {
     ...associations.map((entry) => ({ ...DEFAULTS, ...entry })),
     ...(secrets?.references ?? []).flatMap(expandReference),
   ]);
-  return groupBy(builtIn, ({ kind }) => kind);
+  return Map.groupBy(builtIn, ({ kind }) => kind);
 });
 
 /**

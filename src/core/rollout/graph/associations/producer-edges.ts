@@ -3,7 +3,6 @@ import {
   isIndependentIssuer,
   SECRET_PRODUCERS,
 } from "../../../catalogue/security/secret-producers.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { type ConfigReference, findConfigReferences } from "../../references/config-references.ts";
 import { findFieldReferences } from "../../references/field-references.ts";
@@ -36,8 +35,8 @@ export function findProducerEdges(
       return secret === undefined ? [] : [{ id, secret: objectKey(secret) }];
     });
   if (producers.length === 0) return [];
-  const bySecret = groupBy(producers, ({ secret }) => secret);
-  const edgesFrom = groupBy(associationEdges, ({ dependent }) => objectKey(dependent));
+  const bySecret = Map.groupBy(producers, ({ secret }) => secret);
+  const edgesFrom = Map.groupBy(associationEdges, ({ dependent }) => objectKey(dependent));
   return set.objects.flatMap((object) => {
     const key = objectKey(object.id);
     const associated = (edgesFrom.get(key) ?? []).flatMap(({ informational, target }) =>

@@ -1,6 +1,5 @@
 import { PROFILES, type Profile } from "../../../catalogue/profiles/profiles.ts";
 import type { ScopeOf } from "../../../manifests/manifest.ts";
-import { groupBy } from "../../../model/base/group-by.ts";
 import { memoize } from "../../../model/base/memoize.ts";
 import { type JsonObject, objectAt, textAt } from "../../../model/object/json.ts";
 import { indexLabels, type LabelIndex } from "../../../model/object/label-index.ts";
@@ -65,7 +64,7 @@ export function indexObjects(
     .map((object) => ({ key: objectKey(object.id), object }))
     .toSorted((a, b) => (a.key < b.key ? -1 : 1));
   const sorted = keyed.map(({ object }) => object);
-  const byKind = groupBy(sorted, ({ id }) => kindKey(id));
+  const byKind = Map.groupBy(sorted, ({ id }) => kindKey(id));
   const scopes = inferScopes(byKind, isPartial);
   // Each kind's label index is built on first use, because most kinds are never selected.
   const labelIndexes = memoize((ofKind: readonly GraphObject[]) => indexLabels(ofKind, labelsOf));

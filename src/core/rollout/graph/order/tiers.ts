@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Cycle, Edge } from "../model/edge.ts";
 import { describeOrigin } from "../model/origin.ts";
@@ -29,7 +28,7 @@ export function findTiersAndCycles(
   readonly cyclicComponents: readonly CyclicComponent[];
 } {
   // The targets need not be in Git.
-  const edgesByDependent = groupBy(
+  const edgesByDependent = Map.groupBy(
     edges.filter(({ informational }) => !informational),
     ({ dependent }) => objectKey(dependent),
   );

@@ -1,4 +1,3 @@
-import { groupBy } from "../../../model/base/group-by.ts";
 import { type JsonObject, objectAt, valueAt } from "../../../model/object/json.ts";
 import { workloadFamilyOfKind } from "../../../model/object/kind-family.ts";
 import { indexLabels, type LabelIndex, selectByLabels } from "../../../model/object/label-index.ts";
@@ -51,7 +50,7 @@ type WorkloadIndex = ReadonlyMap<string, LabelIndex<GraphObject>>;
 function indexWorkloads(set: ObjectSet): WorkloadIndex {
   if (!POD_SELECTING_KINDS.some((kind) => set.byKind.has(kind))) return new Map();
   const workloads = set.objects.filter((object) => podLabelsOf(object) !== undefined);
-  const byNamespace = groupBy(workloads, ({ id }) => id.namespace);
+  const byNamespace = Map.groupBy(workloads, ({ id }) => id.namespace);
   return new Map(
     [...byNamespace].map(([namespace, namespaceWorkloads]) => [
       namespace,
@@ -151,7 +150,7 @@ export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
     },
   );
   if (setupTargets.length === 0) return [];
-  const byScope = groupBy(setupTargets, ({ scope }) => scope);
+  const byScope = Map.groupBy(setupTargets, ({ scope }) => scope);
   return set.objects
     .filter(({ id }) => workloadFamilyOfKind(kindKey(id)) !== undefined)
     .flatMap((object) =>
