@@ -26,7 +26,7 @@ const SAFETY_MARGIN_MS = 5_000;
  * An annotation with the value `<milliseconds> <holder>`, which says how long after a renewal the
  * holder may still write. A standby replica waits for this time plus `SAFETY_MARGIN_MS`. The sum is
  * less than the Lease's duration, so the standby can take over within that duration even though it
- * sees each renewal a little late. The value names the holder because an older Lockstep version may
+ * sees each renewal a little late. The value names the holder because another client may
  * acquire the Lease and leave the annotation in place without obeying it.
  */
 const RENEW_DEADLINE_ANNOTATION = "lockstep.dev/renew-deadline";

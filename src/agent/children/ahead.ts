@@ -76,11 +76,11 @@ function isInOwnWindow(target: Target<unknown>, { hasOnlySyncWindows }: Given): 
   return hasOnlySyncWindows && target.kind === "pinned" && target.cause === "window";
 }
 
-/** Lockstep's own window with a valid tip, and an upgrade of the agent, hold the children together with their parent. */
+/** Lockstep's own window with a valid tip holds the children together with their parent. */
 function letsChildrenGo(target: Target<unknown>, given: Given): boolean {
   if (isInOwnWindow(target, given)) return true;
   const cause = target.kind === "pinned" ? target.cause : undefined;
-  return cause === "rollback" || (target.tip.state === "invalid" && cause !== "upgrade");
+  return cause === "rollback" || target.tip.state === "invalid";
 }
 
 async function findAhead(

@@ -25,7 +25,7 @@ interface Division {
 /** What a parent publishes to its children. A change replaces the whole record. */
 export interface ParentRecord {
   /**
-   * The tip, unless a window or an upgrade holds the parent together with its children. It is never an older
+   * The tip, unless a window holds the parent together with its children. It is never an older
    * revision that the parent fell back to, because a child may already be ahead of that revision.
    */
   readonly commit: string;

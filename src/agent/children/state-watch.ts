@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import type { StateOwners } from "../../core/config/children/names.ts";
+import { awaitsReview } from "../../core/migration/state.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
@@ -8,7 +9,6 @@ import { isTerminating } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { type RecordedChild, readRecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import { mayNeedDeclarations } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { selectAll } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -109,7 +109,7 @@ export class StateWatch {
     setMembership(
       this.#namesAwaitingUpgrade,
       name,
-      typeof owner === "object" && mayNeedDeclarations(textAt(state, "data", "upgrade")),
+      state !== undefined && typeof owner === "object" && awaitsReview(state),
     );
     return !dequal(owner, this.#owners.get(name)) && setOrDelete(this.#owners, name, owner);
   }

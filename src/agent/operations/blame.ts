@@ -125,7 +125,7 @@ async function readDesired(
   const autoscalers = await listAutoscalers(ports.cluster, live, rules.autoscalers);
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
-  const past = { applied, kept: new Map(), isUnchangedSinceUpgrade: false };
+  const past = { applied, kept: new Map() };
   const body = withLiveValues({ manifest: applied, live, access: "frozen", ...past });
   const { paths, exemptions, sharedList } = findUnmanagedPaths(
     { id: manifest.id, body: manifest.body, live },

@@ -1,4 +1,6 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
+import { STATE_VERSION, stateVersionOf } from "../../core/migration/state.ts";
+import { parseUpgrade } from "../../core/migration/upgrade-record.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import {
   activeSuspension,
@@ -108,6 +110,21 @@ async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<st
   if (config.parent === undefined || declaresChildren(config)) return undefined;
   await stack.source.activate();
   return stack.source.pins.unchanged.findCommit(prefix);
+}
+
+/**
+ * Ends the hold after an upgrade of the agent, for the stack and its descendants. A command that itself performs the
+ * upgrade does not, because nobody has seen what is held. Nor does one on a suspended stack.
+ * @throws {ClusterError}
+ */
+export async function releaseUpgradeHold({ state }: Reconciler): Promise<void> {
+  const { live } = await state.read();
+  if (live === undefined || stateVersionOf(live) < STATE_VERSION || state.suspension) return;
+  await state.request(({ upgrade }) =>
+    upgrade === undefined
+      ? {}
+      : { upgrade: JSON.stringify({ ...parseUpgrade(upgrade), isSynced: true }) },
+  );
 }
 
 /**

@@ -9,7 +9,6 @@ import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/sta
 import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
-import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -169,7 +168,7 @@ async function readUnfinished(
   return [...stateConfigMaps].flatMap((each) => {
     const stored = readStoredState(each.kind === "present" ? each.object : {});
     const child = readStatus(stored.status);
-    if (child === undefined || rolloutOf(child) === "complete") return [];
+    if (child === undefined || child.rollout === "complete") return [];
     return { child, isBack: awaitsOnlyUnchanged(child, parseRollouts(stored.rollouts)[0]) };
   });
 }
@@ -200,7 +199,7 @@ function assessRollback(
 function isComplete(status: StackStatus, newest: RolloutRecord | undefined): boolean {
   const { commit, partial, trigger } = newest ?? {};
   const isBack = trigger === "rollback" && commit === status.revision && partial === true;
-  return isBack || rolloutOf(status) === "complete";
+  return isBack || status.rollout === "complete";
 }
 
 /**

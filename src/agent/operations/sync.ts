@@ -1,7 +1,11 @@
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
+import {
+  isHeldByUpgrade,
+  isTipRejected,
+  withoutReady,
+} from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { assess, withVerdict } from "../../core/report/verdict/assessment.ts";
@@ -237,8 +241,10 @@ export async function isSyncFinished(
     stack.state.current?.content.requestedSync === tip &&
     !isTipRejected(status) &&
     (status.rollback ?? status.window) === undefined;
+  const isReleasePending = stack.state.isSyncedSinceUpgrade && isHeldByUpgrade(status);
   return (
     !isManualSyncPending &&
+    !isReleasePending &&
     !isResetPending &&
     assess(status).isQuiescent &&
     (await isStatusOfTip(stack.setup, status, tip))

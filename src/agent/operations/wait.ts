@@ -1,5 +1,4 @@
 import { AgentError, SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { isPinned } from "../../core/report/documents/holds.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
@@ -119,7 +118,7 @@ export async function checkCommit(
   const hasCommit = await includesCommit(await readCoveredCommits(setup, status));
   const isCommitActive = hasCommit && !hasUnappliedInputs(status);
   const isChecked = status.unobserved !== true && !isStackOff(status);
-  const isRolledOut = isCommitActive && isChecked && rolloutOf(status) === "complete";
+  const isRolledOut = isCommitActive && isChecked && status.rollout === "complete";
   const isHeld =
     !isCommitActive && (await includesCommit(await readHeldCommits(setup, status, deadlineMs)));
   const isRejected = !hasCommit && isTipRejected(status) && (await includesCommit([status.tip]));

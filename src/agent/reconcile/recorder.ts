@@ -102,7 +102,7 @@ export class Recorder {
       });
     }
     await this.#store(pass);
-    await this.#deps.source.pins.upgradeHold.onStatus(status);
+    await this.#deps.source.pins.upgradeHold.onPass(status, pass);
     const isRenamed = state.applySetIds.length > 1;
     if (
       isRenamed &&

@@ -11,7 +11,6 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import {
   advanceRollout,
   type FamilyObservation,
@@ -181,7 +180,7 @@ export class RolloutRecorder {
   restore(status: StackStatus | undefined): void {
     this.lastChange.restore(status);
     this.namedChanges.restore(status);
-    this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
+    this.#rolledOutCommit = status && status.rollout === "complete" ? status.revision : "";
   }
 
   stop(): void {
@@ -349,7 +348,7 @@ export class RolloutRecorder {
     return pauseHealthyTime(ended, nowMs);
   }
 
-  /** Stores what a rollout that has succeeded runs, also if an earlier release of Lockstep recorded it. */
+  /** Stores what a rollout that has succeeded runs. */
   #withTasks(records: Records, snapshot: Snapshot): Records {
     const [newest, ...earlier] = records;
     if (newest?.outcome !== "succeeded" || newest.tasks !== undefined) return records;

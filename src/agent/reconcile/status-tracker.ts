@@ -412,7 +412,7 @@ export class StatusTracker {
    */
   #withPins(status: StackStatus): StackStatus {
     const { status: pinFields } = this.#deps.source.target;
-    const { rollback: _, window: __, heldAfterUpgrade: ___, ...otherFields } = status;
+    const { rollback: _, window: __, ...otherFields } = status;
     return pinFields === undefined ? status : { ...otherFields, ...pinFields };
   }
 

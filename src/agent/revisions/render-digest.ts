@@ -3,8 +3,8 @@ import { needsDefaultBranch } from "../../core/config/children/default-branch.ts
 import { entriesInFootprint, type Footprint } from "../../core/manifests/files/footprint.ts";
 import { DIGEST_VERSION } from "../../core/manifests/inputs/render-digest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
+import { STATE_VERSION } from "../../core/migration/state.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { EDITION } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { findChildFolders } from "../source/render/declarations.ts";
 
@@ -35,7 +35,8 @@ export async function digestRenderInputs(
     const branch = needsDefaultBranch(config) && (await ports.source.findDefaultBranch?.());
     const settings = [settingsOf(config), { ...inputs, release: undefined }];
     return ports.digest(
-      JSON.stringify([version, EDITION, DIGEST_VERSION, tools, branch, settings], sorted) + files,
+      JSON.stringify([version, STATE_VERSION, DIGEST_VERSION, tools, branch, settings], sorted) +
+        files,
     );
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;

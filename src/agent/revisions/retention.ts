@@ -21,13 +21,15 @@ export interface RevisionUse {
   readonly isUrgent?: boolean;
   /** Rollback targets and pinned revisions. */
   readonly targets: readonly Pick<RevisionEntry, "commit" | "inputsId">[];
+  /** The `content` of a revision to keep even if a newer one has its commit and inputs. */
+  readonly keptContent?: string | undefined;
 }
 
 /** The earlier entries to keep beside a new one, newest first. @throws {ClusterError} */
 export async function selectEarlierEntries(
   archive: RevisionArchive,
   newest: { readonly entry: RevisionEntry; readonly objects: RevisionObjects },
-  { held, targets }: RevisionUse,
+  { held, keptContent, targets }: RevisionUse,
 ): Promise<readonly RevisionEntry[]> {
   const kept = new Set<RevisionEntry | undefined>();
   let unanswered = held.filter((each) => !findApplied(newest.entry, newest.objects, each));
@@ -45,5 +47,6 @@ export async function selectEarlierEntries(
       ),
     );
   }
+  kept.add(archive.entries.findLast(({ content }) => content === keptContent));
   return archive.entries.filter((each) => kept.has(each));
 }

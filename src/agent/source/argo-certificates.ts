@@ -3,14 +3,14 @@
 import { argoNamespaceOf } from "../../core/compat/argocd/surroundings.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { TLS_CERTIFICATES_NAME } from "../../core/config/surroundings/credentials.ts";
-import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { readLive } from "../runtime/reads.ts";
 
 /**
- * For an Argo CD child: reads the certificates that Argo CD trusts for a host, on any port. If the
- * ConfigMap cannot be read, as under the roles of an earlier release, the server stays untrusted.
+ * For an Argo CD child: reads the certificates that Argo CD trusts for a host, on any port. The function throws
+ * `SourceError` if their ConfigMap cannot be read.
  */
 export function openArgoCertificates(
   stack: StackConfig,
@@ -20,7 +20,12 @@ export function openArgoCertificates(
   const namespace = argoNamespaceOf(stack);
   const id = { group: "", kind: "ConfigMap", namespace, name: TLS_CERTIFICATES_NAME };
   return async ({ hostname }) => {
-    const read = readLive(await connect(), { id, apiVersion: "v1" });
-    return textAt(await read.catch(tolerate(ClusterError)), "data", hostname);
+    try {
+      return textAt(await readLive(await connect(), { id, apiVersion: "v1" }), "data", hostname);
+    } catch (cause) {
+      if (!(cause instanceof ClusterError)) throw cause;
+      const message = `the certificate of ${hostname} is not trusted, and Argo CD's cannot be read: ${cause.message}`;
+      throw new SourceError("unreachable", message, { cause });
+    }
   };
 }

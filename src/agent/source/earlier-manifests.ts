@@ -8,13 +8,13 @@ import type { EarlierManifest } from "../../core/plan/model/snapshot.ts";
 import { explainLostCommit } from "../../core/report/messages/errors.ts";
 import type { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { EarlierDigests } from "./earlier-digests.ts";
+import type { StateStore } from "../state/store.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 interface Deps {
   readonly store: Pick<RevisionStore<unknown>, "findManifests" | "readSecrets">;
-  readonly inputs: Pick<StackInputs, "activeOptions" | "readHistory">;
-  readonly earlierDigests: Pick<EarlierDigests, "findInputs">;
+  readonly inputs: Pick<StackInputs, "activeOptions" | "find" | "readHistory">;
+  readonly state: Pick<StateStore, "rollouts">;
   readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
@@ -119,7 +119,9 @@ async function render(
   try {
     await setup.ports.source.readTree(commit);
     hasReadTree = true;
-    await renderUntilFound(await deps.earlierDigests.findInputs(commit), true);
+    const rollout = deps.state.rollouts.find((each) => each.commit === commit);
+    const applied = rollout?.inputs && (await deps.inputs.find(rollout.inputs));
+    await renderUntilFound(applied ? [applied] : [], true);
     await renderUntilFound([deps.inputs.activeOptions]);
     const mayNeedEarlierInputs =
       setup.config.substitute !== undefined ||

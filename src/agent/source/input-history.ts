@@ -121,11 +121,6 @@ export class InputHistory {
     this.#currentState = currentState;
   }
 
-  /** Whether the last `read` found that the history can be stored. */
-  get isAccessible(): boolean {
-    return this.#accessError === undefined;
-  }
-
   /** Reads the history. Without access to the Secret, it returns only what this process applied. */
   async read(): Promise<readonly Inputs[]> {
     const id = inputsSecretId(this.#setup.stateId);

@@ -134,10 +134,6 @@ export class StackInputs {
     return this.#storedRelease;
   }
 
-  get isHistoryAccessible(): boolean {
-    return this.#history.isAccessible;
-  }
-
   /** Whether the inputs of a revision have been activated, and not deactivated since. */
   get isActive(): boolean {
     return this.#active !== undefined;
@@ -372,10 +368,8 @@ export class StackInputs {
 
   /**
    * The Helm revision to store. The first is stored only once a pass has objects to write. Later
-   * ones are stored even without writes, unless the mode is `observe` or `off`. A revision without
-   * `lookups` was installed by an earlier version of Lockstep, and is never stored.
-   * @returns `null` for a chart that has not been applied yet, and `undefined` without a chart or
-   * for a revision without `lookups`.
+   * ones are stored even without writes, unless the mode is `observe` or `off`.
+   * @returns `null` for a chart that has not been applied yet, and `undefined` without a chart.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,
@@ -385,7 +379,6 @@ export class StackInputs {
     if (release === undefined) return undefined;
     const stored = newest?.release;
     if (isSameRelease(stored, release)) return stored;
-    if (release.lookups === undefined) return stored;
     const isReadOnlyMode = ["observe", "off"].includes(this.#setup.config.mode);
     const id = releaseIdOf(this.#setup.config.namespace, options.helm);
     return hasWrites || (stored && !isReadOnlyMode)

@@ -3,7 +3,7 @@ import { appliedSettingsKey } from "../../core/config/children/record.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { parseUpgrade, type StoredLogins } from "../../core/plan/inventory/stored-upgrade.ts";
+import { parseLogins, type StoredLogins } from "../../core/plan/inventory/stored-logins.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { checkOut } from "./checkout.ts";
@@ -40,7 +40,7 @@ export class LoginRetention {
     const { config, logins } = this.#setup;
     if (config.tenant === undefined || config.parent?.isRemoved === true) return;
     const { content } = await this.#deps.state.read();
-    const stored = parseUpgrade(content.upgrade)?.logins;
+    const stored = parseLogins(content.logins);
     if (stored === undefined) return;
     const isFixed = stored.repositories?.length === 0 || config.parent?.invalid !== undefined;
     const next = isFixed ? stored : await this.#follow(stored, content);
@@ -48,9 +48,7 @@ export class LoginRetention {
     const retained = repositories.length === 0 ? undefined : { repositories };
     if (!dequal(retained, logins.retained)) logins.retained = retained;
     if (dequal(next, stored)) return;
-    await this.#deps.state.write(({ upgrade }) => ({
-      upgrade: JSON.stringify({ ...parseUpgrade(upgrade), logins: next }),
-    }));
+    await this.#deps.state.write(() => ({ logins: JSON.stringify(next) }));
   }
 
   async #follow(stored: StoredLogins, state: StoredState): Promise<StoredLogins> {

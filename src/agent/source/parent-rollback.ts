@@ -110,11 +110,6 @@ export class ParentRollbackFollower {
     const current = isReplaced ? undefined : stored;
     const first = rollouts.findIndex(({ inheritedFrom }) => inheritedFrom === undefined);
     const ownRollouts = rollouts.slice(Math.max(0, first));
-    const [last] = rollouts;
-    // Earlier versions of the agent took a child back to the parent's commit, and stored nothing.
-    if (stored === undefined && first > 0 && last?.commit === request.rollback.to) {
-      return this.#rollbackOf(request, last, ownRollouts[0] ?? last);
-    }
     return this.#choose(request, isReplaced ? ownRollouts : rollouts, current, tip);
   }
 

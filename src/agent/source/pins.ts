@@ -31,6 +31,7 @@ import type { ReleaseRenderer } from "./release-renderer.ts";
 import { ReleasedChildren } from "./released-children.ts";
 import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
+import type { RevisionRestorer } from "./revision-restorer.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
@@ -49,6 +50,7 @@ export interface PinDeps extends UpgradeHoldDeps {
     | "ancestorHistories"
     | "current"
     | "hasResumed"
+    | "isSyncedSinceUpgrade"
     | "isWritable"
     | "read"
     | "readStatus"
@@ -74,12 +76,13 @@ interface Parts {
   readonly inputs: StackInputs;
   readonly renderer: ReleaseRenderer;
   readonly loader: RevisionLoader;
+  readonly restorer: RevisionRestorer;
 }
 
 type Facts = ActivationFacts<LoadedRevision>;
 
 /**
- * Gathers what `chooseTarget` needs to know about rollbacks, windows and an upgrade of the agent.
+ * Gathers what `chooseTarget` needs to know about rollbacks and windows.
  * Async methods throw `ClusterError`.
  */
 export class Pins {
@@ -109,7 +112,7 @@ export class Pins {
     this.comparer = new Comparer(setup, { ...parts, compareChildren: deps.compareChildren });
     const reviewDeps = { ...deps, inputs: parts.inputs, comparer: this.comparer };
     this.releasedChildren = new ReleasedChildren(reviewDeps);
-    this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, loader: parts.loader });
+    this.upgradeHold = new UpgradeHold(setup, { ...reviewDeps, ...parts });
     this.parentRollback = new ParentRollbackFollower(setup, {
       ...reviewDeps,
       loader: parts.loader,
@@ -164,7 +167,8 @@ export class Pins {
   retryAtMsOf({ window, rollback }: Facts): number | undefined {
     const comparisonRetryAtMs = this.#setup.ports.clock.now() + COMPARISON_RETRY_MS;
     if (window?.kind !== "held") {
-      return rollback && this.#rollbackReview.hasComparisonFailed ? comparisonRetryAtMs : undefined;
+      const hasFailed = rollback && this.#rollbackReview.hasComparisonFailed;
+      return hasFailed || this.upgradeHold.hasComparisonFailed ? comparisonRetryAtMs : undefined;
     }
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
@@ -185,25 +189,11 @@ export class Pins {
     this.#previewedRollback = rollback;
   }
 
-  /**
-   * Answers a need of `chooseTarget`.
-   * @param isFinal Whether the newest revision is the tip, with inputs that are known for certain.
-   */
-  async provide(need: TargetNeed, facts: Facts, isFinal: boolean): Promise<Partial<Facts>> {
-    const { newest, pinned } = facts;
-    if (need.type === "pinned") {
-      return { pinned: { at: need.at, revision: await this.#load(need) } };
-    }
-    if (need.type !== "upgrade") return { window: await this.#decideWindow(newest) };
-    await this.upgradeHold.review(
-      isFinal ? newest : undefined,
-      need.pin && { loaded: pinned?.revision, isWindow: need.pin.cause === "window" },
-    );
-    const commit = this.upgradeHold.pinnedCommit;
-    if (need.pin || newest === undefined || commit === undefined || commit === newest.commit) {
-      return { upgrade: { pin: undefined } };
-    }
-    return { upgrade: { pin: { commit, inputs: await this.#parts.inputs.idOf(newest.inputs) } } };
+  /** Answers a need of `chooseTarget`. */
+  async provide(need: TargetNeed, { newest }: Facts): Promise<Partial<Facts>> {
+    return need.type === "pinned"
+      ? { pinned: { at: need.at, revision: await this.#load(need) } }
+      : { window: await this.#decideWindow(newest) };
   }
 
   /** Completes the facts of the revision that is being activated. */
@@ -233,16 +223,15 @@ export class Pins {
     const rollback = this.requestedRollback;
     if (rollback === undefined) return false;
     if (rendered) this.#trackTipContent(rollback, rendered);
-    const adjusted = this.upgradeHold.adjustRollback(rollback, rendered);
-    if (adjusted === undefined || (rollback.seen && this.#deps.hasOpenRequest())) return false;
+    if (rollback.seen && this.#deps.hasOpenRequest()) return false;
     if (await this.#unpinChangedChildren(rollback, rendered)) return true;
-    const reviewed = await this.#withoutInvalidTip(adjusted, rendered);
+    const reviewed = await this.#withoutInvalidTip(rollback, rendered);
     const updatedRollback = await this.#rollbackReview.assess(reviewed, tip, rendered, {
       onlyChildren: await this.#findPinnedScope(rollback),
       parentPin: this.#deps.parentPin(),
       isHeldByWindow: async () => (await this.#decideWindow(rendered)).kind === "held",
     });
-    if (updatedRollback === adjusted) return false;
+    if (updatedRollback === rollback) return false;
     const isWritten = await this.#deps.state.write(({ keptRollbacks = [], ...latestState }) => {
       if (!isSameRollback(parseRollback(latestState.rollback), rollback)) return {};
       // A sync that was still running must not deploy the undone change again after a resume.
@@ -252,7 +241,6 @@ export class Pins {
       return { rollback: "", keptRollbacks: kept.length > 0 ? kept : undefined };
     });
     if (!isWritten) return false;
-    await this.upgradeHold.onRollbackReviewed();
     if (updatedRollback !== undefined) {
       return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
     }
@@ -382,11 +370,10 @@ export class Pins {
       if (!(error instanceof SourceError)) throw error;
       this.#loadFailure = { key, untilMs: ports.clock.now() + LOAD_RETRY_MS };
       const commit = shortCommit(at.commit);
-      const end = cause === "window" ? "a window opens" : "the stack changes in Git";
       const message =
         cause === "rollback"
           ? `cannot roll back to ${commit}, so nothing is applied: ${error.message}. Choose another commit, or run: lockstep resume ${config.name}`
-          : `cannot stay at ${commit}, so nothing is applied until ${end}: ${error.message}`;
+          : `cannot stay at ${commit}, so nothing is applied until a window opens: ${error.message}`;
       errors.set("pin", { code: error.code, message });
       return undefined;
     }

@@ -1,7 +1,5 @@
 import { hasDigestVersion } from "../../core/manifests/inputs/render-digest.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
 import { RenderError } from "../../core/manifests/render/error.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -15,23 +13,13 @@ import {
   type ReleaseRevision,
   releaseIdOf,
   type StoredRelease,
-  warnOfDenials,
 } from "./release/release.ts";
-import {
-  type HelmRevisions,
-  isBaseline,
-  predatesRevisionTracking,
-  type ReleaseBaseline,
-} from "./release/revisions.ts";
+import { type HelmRevisions, isBaseline, type ReleaseBaseline } from "./release/revisions.ts";
 
 interface Deps {
-  readonly inputs: Pick<
-    StackInputs,
-    "readLastApplied" | "isHistoryAccessible" | "revisions" | "storedRelease"
-  >;
-  readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
+  readonly inputs: Pick<StackInputs, "readLastApplied" | "revisions" | "storedRelease">;
+  readonly readState: () => Promise<Pick<StoredState, "release">>;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
-  readonly readManifests: (commit: string, inputs: InputOptions) => Promise<readonly Manifest[]>;
 }
 
 /** A checkout, with the revision of its Helm release if it has charts. */
@@ -51,8 +39,6 @@ export class ReleaseRenderer {
   readonly #revisions: HelmRevisions;
   /** The last known Helm revision, from which the next is numbered. */
   #baseline: ReleaseBaseline = { kind: "inherited", revision: 0 };
-  /** The result of `#readUntrackedInstall`, once it has run. */
-  #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
   /** The revision in Helm's records that the pending take-over was last compared with. */
   #takenOverRevision: number | undefined;
@@ -69,13 +55,13 @@ export class ReleaseRenderer {
 
   /** Whether the newest render has a `lookup` that may return objects outside the release. */
   get readsForeignObjects(): boolean {
-    return this.#newestRevision?.lookups?.readsForeignObjects === true;
+    return this.#newestRevision?.lookups.readsForeignObjects === true;
   }
 
   /** Checks out the tip or a rollback's target, with refreshed `lookup` responses. */
   async checkOutTip(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
-      const baseline = await this.#readBaseline(key, inputs);
+      const baseline = await this.#readBaseline(inputs);
       this.#baseline = baseline;
       return this.#openWithFreshLookups(baseline, key, this.#revisions.numberFor(baseline, key));
     });
@@ -88,9 +74,7 @@ export class ReleaseRenderer {
     const mustAdvance = result.ok
       ? isBaseline(baseline, release) && this.#hasOutputChanged(release, result.value)
       : baseline.kind === "inherited" && baseline.revision === 1 && result.retryAtMs === undefined;
-    if (!mustAdvance || next === release.revision) {
-      return this.#recordOutput(rendered, await this.#probeLookups(commit, inputs, rendered));
-    }
+    if (!mustAdvance || next === release.revision) return this.#recordOutput(rendered);
     const advanced = await this.#checkOut(commit, inputs, async (key) =>
       this.#openWithFreshLookups(baseline, key, next),
     );
@@ -100,7 +84,7 @@ export class ReleaseRenderer {
   /** Checks out a commit that was applied before, without refreshing its `lookup` responses. */
   async checkOutApplied(commit: string, inputs: InputOptions): Promise<RenderedCheckout> {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
-      const baseline = await this.#readBaseline(key, inputs);
+      const baseline = await this.#readBaseline(inputs);
       this.#baseline = baseline;
       return this.#revisions.open(baseline, key, this.#revisions.numberFor(baseline, key));
     });
@@ -113,9 +97,9 @@ export class ReleaseRenderer {
    */
   async checkOutToCompare(commit: string, inputs: InputOptions): Promise<CheckOutResult> {
     const { result } = await this.#checkOut(commit, inputs, async (key) => {
-      const baseline = await this.#readBaseline(key, inputs);
+      const baseline = await this.#readBaseline(inputs);
       const release = this.#revisions.open(baseline, key, this.#revisions.nextNumber(baseline));
-      const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
+      const lookups = await release.lookups.refresh(isBaseline(baseline, release));
       return { ...release, lookups };
     });
     return result;
@@ -132,24 +116,19 @@ export class ReleaseRenderer {
     inputs: InputOptions,
     purpose: "tip" | "applied" | "rollback",
   ): Promise<{ readonly release: ReleaseRevision; readonly isOutdated: boolean }> {
-    if (stored.lookups === undefined) {
-      this.#untrackedInstall ??= { baseline: { kind: "applied", ...stored } };
-    }
-    const baseline = await this.#readBaseline(stored.key, inputs);
+    const baseline = await this.#readBaseline(inputs);
     this.#baseline = baseline;
     const isOtherOutput =
       baseline.kind === "applied" && baseline.outputDigest !== stored.outputDigest;
     const revision = isOtherOutput
       ? this.#revisions.nextNumber(baseline)
       : this.#revisions.numberFor(baseline, stored.key);
-    // A render without `lookup` is never stored under a number of its own.
-    const responses = stored.lookups ?? (revision === stored.revision ? undefined : []);
-    const release = this.#revisions.restore({ ...stored, revision, lookups: responses });
+    const release = this.#revisions.restore({ ...stored, revision });
     const isRenumbered =
       revision !== stored.revision && (purpose === "tip" || this.#revisions.isMissing);
     if (purpose === "applied" || isRenumbered) return { release, isOutdated: isRenumbered };
     const lookups = await release.lookups
-      ?.refresh(isBaseline(baseline, release))
+      .refresh(isBaseline(baseline, release))
       .catch((error: unknown) => {
         if (!(error instanceof RenderError)) throw error;
         return undefined;
@@ -185,15 +164,8 @@ export class ReleaseRenderer {
     snapshot: Snapshot,
   ): "confirmed" | "wrong-revision" | "release-missing" {
     if (stored !== undefined) {
-      this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
-      stored.lookups?.markOwnRequests((key) => findLive(key, snapshot));
-    }
-    if (predatesRevisionTracking(this.#baseline) && snapshot.members.size === 0) {
-      // Lockstep seemed to have installed the release, but no live object has the stack's labels.
-      // The stack has therefore only observed a release that another tool installed.
-      this.#untrackedInstall = { baseline: undefined };
-      this.#revisions.reset();
-      return "wrong-revision";
+      this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups.responses };
+      stored.lookups.markOwnRequests((key) => findLive(key, snapshot));
     }
     const wasMissing = this.#revisions.isMissing;
     if (!this.#revisions.checkAgainstCluster(release, this.#baseline, snapshot)) {
@@ -204,8 +176,8 @@ export class ReleaseRenderer {
 
   /** The release's lookups with the edits of values that the chart preserves. `undefined` if there are none. */
   findLiveEdits({ lookups }: ReleaseRevision, snapshot: Snapshot): Lookups | undefined {
-    const edited = lookups?.with(lookups.responses.map((each) => withLiveEdits(each, snapshot)));
-    return edited === lookups || edited?.id === this.#ineffectiveLookupsId ? undefined : edited;
+    const edited = lookups.with(lookups.responses.map((each) => withLiveEdits(each, snapshot)));
+    return edited === lookups || edited.id === this.#ineffectiveLookupsId ? undefined : edited;
   }
 
   /** Renders the same revision again, with the lookups of `findLiveEdits`. */
@@ -226,7 +198,7 @@ export class ReleaseRenderer {
       };
     }
     if (result.ok || result.retryAtMs === undefined) {
-      this.#ineffectiveLookupsId = release.lookups?.id ?? "";
+      this.#ineffectiveLookupsId = release.lookups.id;
     }
     return result.ok ? "unchanged" : "failed";
   }
@@ -254,7 +226,7 @@ export class ReleaseRenderer {
   ): Promise<ReleaseRevision> {
     const release = this.#revisions.open(baseline, key, revision);
     this.#newestRevision = release;
-    const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
+    const lookups = await release.lookups.refresh(isBaseline(baseline, release));
     this.#newestRevision = this.#revisions.remember({ ...release, lookups });
     return this.#newestRevision;
   }
@@ -267,24 +239,17 @@ export class ReleaseRenderer {
   }
 
   /**
-   * Records the digest of a valid checkout's output. Adds warnings about denied lookups, and about
-   * objects that Helm installed but the chart does not render.
+   * Records the digest of a valid checkout's output. Adds warnings about objects
+   * that Helm installed but the chart does not render.
    */
-  #recordOutput(
-    { result, release }: RenderedCheckout,
-    probedRelease?: ReleaseRevision,
-  ): RenderedCheckout {
+  #recordOutput({ result, release }: RenderedCheckout): RenderedCheckout {
     if (!result.ok || release === undefined) return { result, release };
     const { desired, warnings } = result.value;
     const outputDigest = digestOutput(desired.manifests, this.#setup.ports.digest);
     const helmIds = this.#baseline.kind === "inherited" ? this.#baseline.ids : undefined;
     const value = {
       ...result.value,
-      warnings: [
-        ...warnings,
-        ...warnOfDenials((probedRelease ?? release).lookups),
-        ...warnOfDroppedObjects(helmIds ?? [], desired.manifests),
-      ],
+      warnings: [...warnings, ...warnOfDroppedObjects(helmIds ?? [], desired.manifests)],
     };
     return {
       result: { ok: true, value },
@@ -292,29 +257,11 @@ export class ReleaseRenderer {
     };
   }
 
-  /**
-   * For a release that is still rendered without `lookup`, runs the lookups of its next revision, so that
-   * denied ones cause a warning in advance.
-   */
-  async #probeLookups(
-    commit: string,
-    inputs: InputOptions,
-    { result, release }: RenderedCheckout,
-  ): Promise<ReleaseRevision | undefined> {
-    if (!result.ok || release === undefined || release.lookups !== undefined) return undefined;
-    const nextRelease = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
-    if (nextRelease.lookups?.responses.length !== 0) return nextRelease;
-    await this.#deps
-      .readManifests(commit, { ...inputs, release: async () => nextRelease })
-      .catch(tolerate(SourceError));
-    return nextRelease;
-  }
-
-  async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
+  async #readBaseline(inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
     this.#isOvertaken &&= this.#deps.inputs.storedRelease === undefined;
     if (this.#isOvertaken) return this.#readFromHelm();
-    const { release, options = inputs } = (await this.#deps.inputs.readLastApplied()) ?? {};
+    const { release } = (await this.#deps.inputs.readLastApplied()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);
       return (release.id ?? id) === id ? { kind: "applied", ...release } : this.#readFromHelm();
@@ -323,50 +270,11 @@ export class ReleaseRenderer {
     if (/^[1-9]\d{0,8}$/.test(state.release)) {
       return { kind: "inherited", revision: Number(state.release) };
     }
-    if (release === undefined && state.revision !== "") {
-      this.#untrackedInstall ??= {
-        baseline: await this.#readUntrackedInstall(state.revision, options),
-      };
-      const { baseline } = this.#untrackedInstall;
-      // If revisions cannot be stored, every render remains an install.
-      const cannotStoreRevisions = !this.#deps.inputs.isHistoryAccessible;
-      if (baseline) return cannotStoreRevisions ? { kind: "applied", revision: 1, key } : baseline;
-    }
     return this.#readFromHelm();
   }
 
   async #readFromHelm(): Promise<ReleaseBaseline> {
     const { config, ports } = this.#setup;
     return { kind: "inherited", revision: 0, ...(await readHelmRecord(config, ports.cluster)) };
-  }
-
-  /**
-   * Reconstructs the baseline of a commit that an earlier version of Lockstep applied. That version
-   * stored no revisions, and rendered every commit as an install. `undefined` if no chart is found.
-   */
-  async #readUntrackedInstall(
-    commit: string,
-    inputs: InputOptions,
-  ): Promise<ReleaseBaseline | undefined> {
-    const { digest } = this.#setup.ports;
-    let key: string | undefined;
-    const manifests = await this.#deps
-      .readManifests(commit, {
-        ...inputs,
-        release: async (chartsKey) => {
-          key = digest(chartsKey);
-          return { revision: 1 };
-        },
-      })
-      .catch((error: unknown) => {
-        // Retry only a transient error from before `key` is known. An outage of a registry that
-        // only this commit uses must not block the next commit.
-        const shouldGiveUp =
-          error instanceof SourceError && (key !== undefined || error.retry !== "after-wait");
-        if (shouldGiveUp) return [];
-        throw error;
-      });
-    const outputDigest = manifests.length === 0 ? undefined : digestOutput(manifests, digest);
-    return key === undefined ? undefined : { kind: "applied", revision: 1, key, outputDigest };
   }
 }

@@ -70,6 +70,17 @@ export function haveSameObjects(a: Checkout, b: Checkout): boolean {
   );
 }
 
+/** The keys of the objects that differ, or are in only one of the checkouts. */
+export function listChangedObjects(a: Checkout, b: Checkout): readonly string[] {
+  const [before, after] = [manifestsByKey(a), manifestsByKey(b)];
+  const changed = [...before].filter(([key, each]) => !isSameManifest(each, after.get(key)));
+  return [...changed.map(([key]) => key), ...new Set(after.keys()).difference(before)];
+}
+
+export function manifestsByKey({ desired }: Checkout): ReadonlyMap<string, Manifest> {
+  return new Map(desired.manifests.map((each) => [objectKey(each.id), each]));
+}
+
 /** The children whose declaration differs, or is in only one of the checkouts. */
 export function findChildrenWithChangedDeclaration(a: Checkout, b: Checkout): readonly string[] {
   const [before, after] = [declarationsByName(a), declarationsByName(b)];

@@ -29,7 +29,7 @@ interface Deps {
   readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
   readonly earlierManifests: Pick<EarlierManifests, "takeRendered">;
   readonly keptValues: Pick<KeptValueStore, "text" | "isUnsaved" | "markSaved">;
-  readonly pins: Pick<Pins, "requestedRollback">;
+  readonly pins: Pick<Pins, "requestedRollback" | "upgradeHold">;
 }
 
 /** Stores the revision that a stack runs, and says which earlier ones are still needed. */
@@ -100,6 +100,7 @@ export class RevisionKeeper {
       snapshotCommits: () => this.#commits.snapshot(commit),
       held,
       targets: declaring ? [...targets, { ...declaring, inputsId: declaring.inputs }] : targets,
+      keptContent: pins.upgradeHold.storedContent,
       values,
       isUrgent,
     });
@@ -146,9 +147,10 @@ export class RevisionKeeper {
     const checkout = { desired, message: "", warnings: [], skippedInputs: [], unknownKinds: [] };
     const partial = { commit, checkout, inputsId: PARTIAL, content: "", renderDigest: undefined };
     const targets = await store.list();
+    const keptContent = this.#deps.pins.upgradeHold.storedContent;
     await store.save(
       { ...running, ...partial },
-      { appliedAt: () => commit, held, targets, values: this.#deps.keptValues.text },
+      { appliedAt: () => commit, held, targets, keptContent, values: this.#deps.keptValues.text },
     );
   }
 
@@ -174,7 +176,7 @@ export class RevisionKeeper {
     const settings = settingsOf(options);
     const release = revision.release && {
       ...revision.release,
-      lookups: revision.release.lookups?.responses,
+      lookups: revision.release.lookups.responses,
     };
     const { inputs, renderDigest, content } = revision.stored ?? {
       inputs: { ...settings, capabilities: await this.#deps.inputs.readUsedCapabilities(options) },

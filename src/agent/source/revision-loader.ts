@@ -67,7 +67,7 @@ export class RevisionLoader {
 
   /** The digest that a rollout's record stores as `content`. */
   digestContent({ manifests }: DesiredState): string {
-    // A rollout that was recorded without its tests, as by an earlier agent, keeps its content.
+    // A rollout that was recorded without its tests keeps its content.
     const untested = this.#digestWithoutTests(manifests);
     const isRecorded = untested !== undefined && untested === this.#deps.state.rollouts[0]?.content;
     return isRecorded ? untested : this.#digestContent(manifests);
@@ -167,7 +167,7 @@ export class RevisionLoader {
       return { ...revision, ...parts, stored: undefined };
     }
     if (rendered === "unchanged" || stored === undefined) return undefined;
-    const before = release.lookups?.responses ?? [];
+    const before = release.lookups.responses;
     const manifests = withEditedValues(checkout.desired.manifests, before, lookups.responses);
     return {
       ...revision,

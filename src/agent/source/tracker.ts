@@ -1,5 +1,6 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
+import { hasGeneratedFields } from "../../core/manifests/inputs/render-digest.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
@@ -21,7 +22,6 @@ import type { StateStore } from "../state/store.ts";
 import { digestApprovedContent } from "./approved-content.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
-import { EarlierDigests } from "./earlier-digests.ts";
 import { EarlierManifests } from "./earlier-manifests.ts";
 import { HeldDeclarations } from "./held-declarations.ts";
 import type { Inputs } from "./input-history.ts";
@@ -84,18 +84,22 @@ export class SourceTracker {
   readonly store: Pick<RevisionStore<Inputs>, "isEnabled" | "readLast">;
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
+  /** See `findRenewalTime`. */
+  renewsSinceMs: number | undefined;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #tip: TipTracker;
   readonly #renderer: ReleaseRenderer;
   readonly #keeper: RevisionKeeper;
   readonly #logins: LoginRetention;
-  readonly #earlierDigests: EarlierDigests;
   readonly #collectPrivateValues = memoize(
     (manifests: DesiredState["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
       const values = variables?.ok === true ? variables.value?.values : undefined;
       return new PrivateValues(manifests, secrets, Object.values(values ?? {}));
     },
+  );
+  readonly #hasGeneratedFields = memoize((manifests: DesiredState["manifests"]) =>
+    manifests.some(hasGeneratedFields),
   );
   /** The facts of the last activation. */
   #facts: Facts;
@@ -137,15 +141,10 @@ export class SourceTracker {
     this.store = store;
     this.readManifests = base.readManifests;
     this.keptValues = new KeptValueStore(async () => store.readValues());
-    const earlierDigests = new EarlierDigests({ ...deps, ...base, loader });
-    this.#earlierDigests = earlierDigests;
-    this.earlierManifests = new EarlierManifests(setup, {
-      ...base,
-      earlierDigests,
-    });
+    this.earlierManifests = new EarlierManifests(setup, { ...base, state });
     this.#logins = new LoginRetention(setup, { ...deps, inputs });
     this.chart = new ChartTracker(setup, deps);
-    this.pins = new Pins(setup, deps, { inputs, renderer, loader });
+    this.pins = new Pins(setup, deps, { inputs, renderer, loader, restorer });
     this.held = new HeldDeclarations(setup, { state, loader });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
     this.#keeper = new RevisionKeeper(setup, {
@@ -329,14 +328,19 @@ export class SourceTracker {
   }
 
   /** Reads what a plan needs to keep generated values. @throws {ClusterError} */
-  async readGeneratedState(): Promise<Snapshot["earlierDigests"]> {
+  async readGeneratedState(): Promise<void> {
+    const { state } = this.#deps;
     await this.keptValues.load();
-    const active = activeOf(this.#facts);
-    return active && this.#earlierDigests.review(active, this.#setup.ports.clock.now());
-  }
-
-  get renewsSinceMs(): number | undefined {
-    return this.#earlierDigests.renewsSinceMs;
+    const { renewsSinceMs: stored, revision } = (await state.read()).content;
+    if (stored !== undefined || !this.#hasGeneratedFields(this.desired?.manifests ?? [])) {
+      this.renewsSinceMs = Number(stored) || undefined;
+      return;
+    }
+    this.renewsSinceMs ??= this.#setup.ports.clock.now();
+    const fields = { renewsSinceMs: String(this.renewsSinceMs) };
+    // A new stack needs the time only once it has a revision, which is stored before its first write.
+    if (revision === "") state.addToNextWrite(fields);
+    else await state.write(() => fields);
   }
 
   /** Stores the plan's revision, and drops those that are no longer needed. @throws {ClusterError} */
@@ -430,6 +434,8 @@ export class SourceTracker {
       facts = await this.#leavePin(facts, !mustRecheckScopes);
     }
     const { newest, isNewestTip } = tip;
+    const isTip = findPin(facts) === undefined && this.#isFinal(newest);
+    await this.pins.upgradeHold.review(isTip ? newest : undefined, facts.rollback);
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
     this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
   }
@@ -484,12 +490,17 @@ export class SourceTracker {
       const { commit, inputs } = pinned.at;
       if (commit === need.at.commit && inputs === need.at.inputs) return { pinned };
     }
-    const isFinal =
-      facts.newest?.commit === this.tip &&
-      facts.newest.inputs === this.inputs.current &&
+    return this.pins.provide(need, facts);
+  }
+
+  /** Whether the revision is the tip, with inputs that are known for certain. */
+  #isFinal(revision: LoadedRevision | undefined): boolean {
+    return (
+      revision?.commit === this.tip &&
+      revision.inputs === this.inputs.current &&
       this.#isChartFinal &&
-      this.#setup.config.parent?.invalid === undefined;
-    return this.pins.provide(need, facts, isFinal);
+      this.#setup.config.parent?.invalid === undefined
+    );
   }
 
   #readLatestFacts(facts: Facts): LatestFacts {

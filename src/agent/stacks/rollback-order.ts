@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
-import { createStackWait, rolloutOf } from "../../core/plan/stacks/rollout.ts";
+import { createStackWait } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -61,9 +61,7 @@ export class RollbackOrder {
         [status.tip, status.rollback.to].includes(status.revision);
       if (!hasReported) return waitedMs < REPORT_WAIT_MS;
       return (
-        rolloutOf(status) === "incomplete" &&
-        !assess(status).isQuiescent &&
-        !needsTargetChange(status)
+        status.rollout === "incomplete" && !assess(status).isQuiescent && !needsTargetChange(status)
       );
     });
     this.#wait.isOver = unfinishedDependent === undefined;

@@ -12,7 +12,7 @@ import {
   readStoredState,
   type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
-import { parseUpgrade } from "../../core/plan/inventory/stored-upgrade.ts";
+import { parseLogins } from "../../core/plan/inventory/stored-logins.ts";
 import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -136,7 +136,7 @@ export class StackCheckout {
       const live = await readStateObject(ports.agentCluster, stateId);
       return live === undefined ? EMPTY_STORED_STATE : readStoredState(live);
     }
-    const logins = config.tenant && parseUpgrade((await readState()).upgrade)?.logins;
+    const logins = config.tenant && parseLogins((await readState()).logins);
     const { repositories = [] } = logins ?? {};
     const renderer = new StackRenderer(
       {
@@ -158,7 +158,6 @@ export class StackCheckout {
       inputs: this.#inputs,
       readState,
       checkOut: async (...request) => renderer.render(...request),
-      readManifests: async (...request) => renderer.readManifests(...request),
     });
     return (await releaseRenderer.checkOutTip(tip, renderer.options)).result;
   }

@@ -115,7 +115,7 @@ export class TargetStacks {
   #findPlanned(key: ObjectKey, stack: StackConfig, { plan }: Read): Verdict | undefined {
     const status = plan?.status;
     if (status && isTipRejected(status)) return this.#explainUnknown(stack, "invalid");
-    const isAtTip = status?.revision === status?.tip || status?.heldAfterUpgrade === true;
+    const isAtTip = status?.revision === status?.tip;
     const hasFailed = status?.rollout === undefined || !isAtTip;
     if (plan === undefined || hasFailed) return this.#explainUnknown(stack, "unreadable");
     return findUnfinishedChange(plan.status, key, plan.hasAgent);

@@ -3,6 +3,7 @@ import { isApprovedWithParent } from "../../core/config/children/holds.ts";
 import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
+import { parseUpgrade } from "../../core/migration/upgrade-record.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { parseHeldDeclarations } from "../../core/plan/inventory/held-declarations.ts";
@@ -26,7 +27,6 @@ import {
   type StoredRollback,
 } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import { parseUpgrade } from "../../core/plan/inventory/stored-upgrade.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
 import type { Target } from "../../core/target/target.ts";
@@ -88,9 +88,9 @@ export class InheritingStateStore extends StateStore {
   readonly #readSuspensionInGit = memoize(
     ({ status }: StoredState) => readStatus(status)?.suspendedInGit,
   );
-  /** Whether a stack has waited since the agent was upgraded, and which of its children wait for its sync. */
+  /** Whether a stack was synced since the agent's upgrade, and which of its children wait for its sync. */
   readonly #readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
-    sinceUpgrade: parseUpgrade(upgrade)?.waiting !== undefined,
+    isSynced: parseUpgrade(upgrade).isSynced === true,
     children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
   }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
@@ -160,15 +160,17 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
-  /**
-   * Whether the stack writes only in a sync: it is manual, it was waiting when the agent was upgraded, or an
-   * ancestor has yet to apply its declaration.
-   */
+  /** Whether someone has synced the stack or an ancestor since the agent was upgraded. */
+  get isSyncedSinceUpgrade(): boolean {
+    const { lineage = [] } = this.#setup.config.parent ?? {};
+    const states = [this.#lastKnownState, ...lineage.map((name) => this.#contentOf(name))];
+    return states.some((each) => each && this.#readWaits(each).isSynced);
+  }
+
+  /** Whether the stack writes only in a sync: it is manual, or an ancestor has yet to apply its declaration. */
   get needsApproval(): boolean {
     const { apply, name, parent } = this.#setup.config;
     if (apply.manual === true || parent === undefined) return apply.manual === true;
-    const state = parent.isRemoved === true ? this.#contentOf(parent.name) : this.#lastKnownState;
-    if (state && this.#readWaits(state).sinceUpgrade) return true;
     return parent.lineage.some((ancestor, index) => {
       const content = this.#contentOf(ancestor);
       return content && this.#readWaits(content).children.has(parent.lineage[index + 1] ?? name);
@@ -310,7 +312,7 @@ export class InheritingStateStore extends StateStore {
         each?.requestedSync,
         each?.approvedContent,
         each?.requestedPrune,
-        each && this.#readWaits(each).sinceUpgrade,
+        each && this.#readWaits(each).isSynced,
         each && [...this.#readWaits(each).children],
         each?.keptBecause,
         config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),

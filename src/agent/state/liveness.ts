@@ -64,7 +64,7 @@ export class Liveness {
   }
 }
 
-/** Reads the leader's signal `unconfirmed`. A leader of version 0.4.0 sends none. */
+/** Reads the leader's signal `unconfirmed`. */
 export function readUnconfirmed(signal = ""): (stack: NamedStack) => boolean {
   const names = new Set(signal.split(" "));
   return ({ name, parent }) =>

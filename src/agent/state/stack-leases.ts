@@ -152,7 +152,7 @@ export class StackLeases implements Term {
     if (needed.some((each) => each.isGranted && !each.leases.every(({ isHeld }) => isHeld))) {
       return this.#lose();
     }
-    // An agent that kept a part of a family would stop a replica of 0.4.0 that has the rest.
+    // An agent that kept a part of a family would block a command that has the rest.
     const kept = needed.filter((each) => each.isGranted || this.#options.election === undefined);
     const inUse = new Set(kept.flatMap(({ leases }) => leases));
     await this.#release(this.#held.filter((each) => !inUse.has(each)));

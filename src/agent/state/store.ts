@@ -214,15 +214,10 @@ export class StateStore {
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
-      const upgrade = findUnmigratedUpgrade(current.live, changes) ?? content.upgrade;
-      const live = await this.#tryApply(
-        cluster,
-        { live: current.live, content: { ...content, upgrade } },
-        () => {
-          const latest = change(current.content);
-          return Object.keys(latest).length > 0 && latest.status === changes.status;
-        },
-      );
+      const live = await this.#tryApply(cluster, { live: current.live, content }, () => {
+        const latest = change(current.content);
+        return Object.keys(latest).length > 0 && latest.status === changes.status;
+      });
       if (live !== undefined) {
         this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
@@ -288,7 +283,7 @@ export class StateStore {
   }
 
   /** Adds fields that may be lost until another write stores them. */
-  addToNextWrite(fields: Pick<StoredState, "digests">): void {
+  addToNextWrite(fields: Pick<StoredState, "renewsSinceMs">): void {
     if (this.#current === undefined) return;
     this.#current = { ...this.#current, content: { ...this.#current.content, ...fields } };
   }
@@ -494,18 +489,6 @@ export async function createAgentNamespace(cluster: ClusterPort, name: string): 
     body: { apiVersion: "v1", kind: "Namespace", metadata: { name } },
     isDryRun: false,
   });
-}
-
-/**
- * A command of this version may run beside an older agent, which would end a migrated hold before the upgrade.
- * So the stored record stays until a pass replaces what the migration reads.
- */
-function findUnmigratedUpgrade(
-  live: JsonObject | undefined,
-  { hooks, revision, status, upgrade }: Partial<StoredState>,
-): string | undefined {
-  const isFromPass = (hooks ?? revision ?? status ?? upgrade) !== undefined;
-  return isFromPass || live === undefined ? undefined : (textAt(live, "data", "upgrade") ?? "");
 }
 
 function withJobResults(

@@ -5,6 +5,7 @@ import {
   confirmReset,
   extendSuspension,
   recordAction,
+  releaseUpgradeHold,
   requestSync,
   suspendStack,
 } from "../../agent/operations/controls.ts";
@@ -259,6 +260,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
     return withPlan(run, async (plan, contents) => {
+      await releaseUpgradeHold(stack);
       const approved = await requestSync(stack, plan.tip, { contents, prune: request.prune });
       const message = `${request.stack}: syncing ${nameChange(plan, plan.tip)}`;
       return { ...done(message), ...describeApproval(plan, approved) };

@@ -4,6 +4,7 @@ import {
   confirmReset,
   isTipReviewed,
   readChanges,
+  releaseUpgradeHold,
   requestSync,
 } from "../../agent/operations/controls.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
@@ -164,8 +165,8 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       const problems = [unreviewedTipProblem(stack.setup.config.name, options.reviewed, tip)];
       return reject({ ok: false, problems });
     }
+    await releaseUpgradeHold(stack);
     // Only a stack that the user has named is approved.
-    await stack.state.read();
     const mayApprove = options.isForAll !== true && stack.state.needsApproval;
     const changes = mayApprove ? await readChanges(stack) : undefined;
     const approved = mayApprove

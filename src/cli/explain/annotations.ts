@@ -265,7 +265,6 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     on: "a Lease",
     meaning: "How long the [leader](../guides/replicas.md#takeovers) writes without renewing.",
   },
-  { key: "lockstep.dev/replica-…", on: "a Lease", meaning: "A replica's heartbeat, up to 0.4.0." },
   { key: "lockstep.dev/signal-…", on: "a Lease", meaning: "What the replicas tell each other." },
 ];
 

@@ -1,4 +1,4 @@
-import { countText, listText, shortCommit } from "../../core/model/base/text.ts";
+import { countText, listText } from "../../core/model/base/text.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import {
@@ -22,7 +22,6 @@ import { explainFailedRequests, explainSkippedFiles } from "../../core/report/me
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainDataLoss, explainOrphanOrigin } from "../../core/report/messages/outcomes.ts";
-import { explainUpgradeHold } from "../../core/rollout/reasons.ts";
 import { PLAIN, type View } from "../terminal/palette.ts";
 import { describeNotes, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
@@ -148,9 +147,6 @@ function listPlan(
     ...(rolledBackTo ? [findingLine("rollback", explainRolledBackPlan(rolledBackTo), "wait")] : []),
     ...(closedWindow
       ? [findingLine("window", explainClosedWindow(closedWindow, nowMs), "wait")]
-      : []),
-    ...(stack.heldAfterUpgrade
-      ? [findingLine("held", explainUpgradeHold(`move it to ${shortCommit(stack.tip)}`), "wait")]
       : []),
     ...childSummaryLines(stack, "planned"),
     ...listSteps(stack, changed, view),

@@ -25,7 +25,7 @@ import type { SourceRef } from "./git/ref.ts";
 import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
 import type { ClusterMetadata } from "./surroundings/cluster.ts";
 import type { ChartSecrets } from "./surroundings/credentials.ts";
-import type { ArgoContext, FamilyAge } from "./surroundings/model.ts";
+import type { ArgoContext } from "./surroundings/model.ts";
 import type { DeploymentWindow } from "./windows/window.ts";
 
 export type { ListenAddress } from "./values/network.ts";
@@ -319,7 +319,6 @@ export interface ToolOrigin {
   readonly isOnHub?: true | undefined;
   /** The name of the cluster that an ApplicationSet generated the Application for, if it had one. */
   readonly generatedFor?: string | undefined;
-  readonly family?: FamilyAge;
   readonly chartSecrets?: ChartSecrets | undefined;
   /** The child still runs if the registry needs no login. */
   readonly missingLogin?: MissingLogin | undefined;

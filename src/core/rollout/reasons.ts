@@ -336,9 +336,10 @@ export const REASONS = {
     message: ({ have }) => `is held as a probable move: ${have}`,
   },
   HeldAfterUpgrade: {
-    label: "awaits a commit",
+    label: "awaits a sync",
     cause: "The agent was upgraded, and its new rules would change, create or run the object.",
-    nextStep: "Read `lockstep plan`. The stack's next change in Git applies the difference.",
+    nextStep:
+      "Read `lockstep plan`. To apply the difference, run `lockstep sync`, or change the object in Git.",
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
@@ -350,7 +351,7 @@ export const REASONS = {
 
 /** @param action What the agent would do: "change it". */
 export function explainUpgradeHold(action: string): string {
-  return `the upgraded agent would ${action}, which waits for the stack's next change in Git`;
+  return `the upgraded agent would ${action}, which waits for lockstep sync or a change of the object in Git`;
 }
 
 /** The fallback for an unknown code, which a newer version of Lockstep may have stored. */

@@ -114,8 +114,6 @@ export interface ActivationFacts<Revision> {
   readonly parent: PinForChildren | undefined;
   readonly wasLastGoodRead?: true;
   readonly window?: WindowDecision;
-  /** `pin` is set if the stack's ref may resolve to another commit since the agent's upgrade. */
-  readonly upgrade?: { readonly pin: CommitWithInputs | undefined };
   /** `revision` is `undefined` if the pinned revision is neither stored nor can be rendered. */
   readonly pinned?: { readonly at: CommitWithInputs; readonly revision: Revision | undefined };
   readonly origin?: DeclarationsOrigin | undefined;

@@ -11,7 +11,7 @@ import { findPinForChildren } from "./inheritance.ts";
 
 /** What keeps a stack at an earlier revision. */
 export interface Pin {
-  readonly cause: "rollback" | "window" | "upgrade";
+  readonly cause: "rollback" | "window";
   /** `undefined` if a window holds a stack that has applied nothing yet. */
   readonly at: CommitWithInputs | undefined;
 }
@@ -19,7 +19,6 @@ export interface Pin {
 /** A fact that the choice still lacks. The caller adds it to the facts, and asks again. */
 export type TargetNeed =
   | { readonly type: "last-good" | "window" }
-  | { readonly type: "upgrade"; readonly pin: Pin | undefined }
   | { readonly type: "pinned"; readonly cause: Pin["cause"]; readonly at: CommitWithInputs };
 
 type TargetChoice<Revision> =
@@ -63,13 +62,12 @@ export type Target<Revision> = TargetChoice<Revision> & {
   /** If the windows are closed and not overridden, remaining work is of a rollout that has begun. */
   readonly areWindowsClosed: boolean;
   /** The status fields that show a pin. `undefined` until the first activation. */
-  readonly status: Pick<StackStatus, "rollback" | "window" | "heldAfterUpgrade"> | undefined;
+  readonly status: Pick<StackStatus, "rollback" | "window"> | undefined;
 };
 
 /**
- * Chooses what a stack should run: a rollback's target, the revision that a window or an upgrade of
- * the agent holds, the tip, or else the last good revision. While `need` is set, the target is a
- * draft that must not be activated.
+ * Chooses what a stack should run: a rollback's target, the revision that a window holds, the tip, or else the
+ * last good revision. While `need` is set, the target is a draft that must not be activated.
  */
 export function chooseTarget<Revision extends { readonly commit: string }>(
   facts: SourceFacts<Revision>,
@@ -83,7 +81,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
     ...findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin),
     ...(isSourceUnread && { isSourceUnread }),
   };
-  const status = need === undefined ? describePin(facts, ownPin, pin) : undefined;
+  const status = need === undefined ? describePin(facts, pin) : undefined;
   const writes = findWrites(choice, facts);
   const target: Target<Revision> = {
     ...choice,
@@ -117,12 +115,11 @@ export function activeOf<Revision>(facts: ActivationFacts<Revision>): Revision |
   return findPin(facts) === undefined ? facts.newest : facts.pinned?.revision;
 }
 
-export function findPin({ rollback, window, upgrade }: ActivationFacts<unknown>): Pin | undefined {
+export function findPin({ rollback, window }: ActivationFacts<unknown>): Pin | undefined {
   if (rollback !== undefined) {
     return { cause: "rollback", at: { commit: rollback.to, inputs: rollback.toInputs } };
   }
-  if (window?.kind === "held") return { cause: "window", at: window.begunRollout };
-  return upgrade?.pin && { cause: "upgrade", at: upgrade.pin };
+  return window?.kind === "held" ? { cause: "window", at: window.begunRollout } : undefined;
 }
 
 function findNeed(facts: ActivationFacts<unknown>, pin: Pin | undefined): TargetNeed | undefined {
@@ -134,10 +131,8 @@ function findNeed(facts: ActivationFacts<unknown>, pin: Pin | undefined): Target
   if (facts.window === undefined && (rollback === undefined || rollback.seen?.isHeld === true)) {
     return { type: "window" };
   }
-  if (pin?.at !== undefined && facts.pinned === undefined) {
-    return { type: "pinned", cause: pin.cause, at: pin.at };
-  }
-  return facts.upgrade === undefined ? { type: "upgrade", pin } : undefined;
+  const isUnloaded = pin?.at !== undefined && facts.pinned === undefined;
+  return isUnloaded ? { type: "pinned", cause: pin.cause, at: pin.at } : undefined;
 }
 
 function choose<Revision extends { readonly commit: string }>(
@@ -198,7 +193,6 @@ function findFreshness(
 
 function describePin(
   { stack, window: decision }: ActivationFacts<unknown>,
-  ownPin: Pin | undefined,
   { rollback, window }: PinForChildren,
 ): Target<unknown>["status"] {
   const mayBeChanged = window?.mayChangeAll === true && stack.parent?.sharesCommit === true;
@@ -206,6 +200,5 @@ function describePin(
   return {
     ...(rollback && { rollback }),
     ...(isHeld && window && { window: window.status }),
-    ...(ownPin?.cause === "upgrade" && { heldAfterUpgrade: true }),
   };
 }

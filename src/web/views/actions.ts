@@ -11,7 +11,11 @@ import {
 } from "../../core/report/documents/actions.ts";
 import { stackText } from "../../core/report/documents/other-team.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { isTipRejected, listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+import {
+  isHeldByUpgrade,
+  isTipRejected,
+  listFailedHooks,
+} from "../../core/report/documents/status-predicates.ts";
 import type { IncidentNote } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
@@ -93,10 +97,9 @@ export function renderButtons(
   const isSuspended = status.suspended !== undefined && status.suspended.manual !== true;
   const applies: Partial<Record<Action, boolean>> = {
     sync:
-      needsApproval(stack) &&
       !isSuspended &&
       !isTipRejected(status) &&
-      mayNeedApproval(status, stacks),
+      (isHeldByUpgrade(status) || (needsApproval(stack) && mayNeedApproval(status, stacks))),
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
     resume: [isSuspended ? status.suspended : undefined, status.rollback].some(

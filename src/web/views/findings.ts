@@ -1,7 +1,6 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
-import { rolloutOf } from "../../core/plan/stacks/rollout.ts";
 import { driftLines } from "../../core/report/diff/drift.ts";
 import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
 import type { CheckStatus } from "../../core/report/documents/judgement.ts";
@@ -167,7 +166,7 @@ function explainNoDrift(status: StackStatus): string {
   const { children, notEnforcing, objects } = status;
   if (objects.length === 0) return "The stack has no objects of its own.";
   if (isStackOff(status)) return "The stack is off, so drift is not detected.";
-  const rollout = rolloutOf(status);
+  const rollout = status.rollout;
   if (notEnforcing !== undefined || rollout === undefined) return "Drift is unknown.";
   // An unfinished rollout is reported even if some objects could not be compared.
   if (rollout === "incomplete") return "None is listed, but the rollout has not finished.";

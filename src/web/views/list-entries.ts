@@ -41,17 +41,8 @@ export function traitsOf(stack: PageStack): Traits {
   };
 }
 
-/** Links from earlier releases rely on `held` to list these too. */
-const ALSO_HELD = new Set<ListState>([
-  "approval",
-  "waiting-for-parent",
-  "observed",
-  "on-hold",
-  "paused",
-]);
-
 function hasState({ need, state }: ListEntry, wanted: ListState): boolean {
-  return wanted === need || wanted === state || (wanted === "held" && ALSO_HELD.has(state));
+  return wanted === need || wanted === state;
 }
 
 export function filterEntries(

@@ -91,7 +91,6 @@ function renderRow(
   const commit = change?.commit ?? changingCommit(stack.status);
   const link = commit !== "" && commitLink(commit);
   return html.tr(
-    // Releases up to 0.3.0 had a section with this id on the home page, which links may name.
     { id: elementId("stack", name) },
     html.th({ scope: "row", class: "row-name" }, stackLink(name)),
     html.td(

@@ -12,6 +12,7 @@ import { parseWithheldEdits } from "../../../src/core/drift/disclosure/withheld-
 import { EMPTY_PULL_REQUEST_RECORD } from "../../../src/core/drift/proposals/proposal.ts";
 import { parseProposals, serializeProposals } from "../../../src/core/drift/proposals/storage.ts";
 import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
+import { parseUpgrade } from "../../../src/core/migration/upgrade-record.ts";
 import { parseJson } from "../../../src/core/model/object/json.ts";
 import { parseHotfixes, serializeHotfixes } from "../../../src/core/plan/hotfixes/records.ts";
 import { parseHeldDeclarations } from "../../../src/core/plan/inventory/held-declarations.ts";
@@ -30,7 +31,6 @@ import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/st
 import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
-import { parseUpgrade } from "../../../src/core/plan/inventory/stored-upgrade.ts";
 import {
   formatSwitchRecord,
   parseSwitchRecord,
@@ -249,11 +249,11 @@ describeParser("the record of a switch", {
 
 describeParser("an upgrade of the agent", {
   parse: parseUpgrade,
+  isRejection: ({ from, hold }) => (from ?? hold) === undefined,
   write: JSON.stringify,
   samples: jsonSamples({
-    edition: 2,
     from: "a",
-    hold: { commit: "b", settings: "c", runs: "a", sharedCommit: true, pending: [ID], done: [ID] },
+    hold: { commit: "b", only: [ID], released: [ID], refused: [], done: [ID], differing: [] },
   }),
 });
 

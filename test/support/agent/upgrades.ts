@@ -1,11 +1,13 @@
-import { EDITION } from "../../../src/core/plan/inventory/stored-upgrade.ts";
+import { actOnPage } from "../cli/page-actions.ts";
 
-/** Stops the agent, and leaves the state as a version with the rules of `edition` would have stored it. */
-export async function stopEarlierVersion(agent, edition = 1) {
+/** Stops the agent, and leaves each state with the version and the record of upgrades of an earlier release. */
+export async function stopEarlierVersion(agent, version = 7) {
   await agent.uninstall();
   for (const { data = {} } of agent.cluster.objects.values()) {
-    if (edition === 1) delete data.upgrade;
-    if (data.upgrade) data.upgrade = JSON.stringify({ ...JSON.parse(data.upgrade), edition });
+    if (data.version === undefined) continue;
+    const { hold } = JSON.parse(data.upgrade ?? "{}");
+    delete data.version;
+    data.upgrade = JSON.stringify({ edition: version - 2, hold: hold && { ...hold, pending: [] } });
   }
 }
 
@@ -20,23 +22,17 @@ export async function start(agent, settings = {}) {
 }
 
 /**
- * Upgrades from the first edition to an agent that reads the running commit as if it had the changes
+ * Upgrades to an agent that reads the running commit as if it had the changes
  * `reading`. The commit `meanwhile` is pushed while no agent runs.
  */
-export async function upgrade(agent, reading, meanwhile = {}) {
-  await prepareUpgrade(agent, reading, meanwhile);
-  return start(agent);
-}
-
-/** Like `upgrade`, from the edition before the current one. */
-export async function upgradeFromPrevious(agent, reading = {}, meanwhile?) {
-  await prepareUpgrade(agent, reading, meanwhile, EDITION - 1);
+export async function upgrade(agent, reading = {}, meanwhile = {}, version = 7) {
+  await prepareUpgrade(agent, reading, meanwhile, version);
   return start(agent);
 }
 
 /** Like `upgrade`, but starts no agent. Returns the commit that was running. */
-export async function prepareUpgrade(agent, reading, meanwhile, edition = 1) {
-  await stopEarlierVersion(agent, edition);
+export async function prepareUpgrade(agent, reading, meanwhile, version = 7) {
+  await stopEarlierVersion(agent, version);
   const earlier = agent.repository("prod").tip;
   const commit = agent.commit(reading);
   for (const [key, object] of agent.cluster.objects) {
@@ -52,4 +48,10 @@ export function heldIn(agent, stack) {
     ...objects.filter(({ blockers }) => blockers[0]?.reason === "HeldAfterUpgrade"),
     ...orphans.filter(({ why }) => why?.code === "UpgradeHold"),
   ].map(({ id }) => id);
+}
+
+export async function sync(agent, stack) {
+  const { plan } = await actOnPage(agent, { stack, verb: "sync" });
+  await actOnPage(agent, { stack, verb: "sync", plan });
+  await agent.clock.advance(20_000);
 }

@@ -1,5 +1,5 @@
+import { migrateCause } from "../../../src/core/migration/version-7.ts";
 import type { Json } from "../../../src/core/model/object/json.ts";
-import { migrateCause } from "../../../src/core/plan/inventory/status-migration.ts";
 import { redactStored } from "../../../src/core/report/documents/redaction.ts";
 import type {
   BlockerStatus,

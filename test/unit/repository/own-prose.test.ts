@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 /** Gives codes to the texts that earlier releases stored. */
-const MIGRATION = "core/plan/inventory/status-migration.ts";
+const MIGRATION = "core/migration/version-7.ts";
 
 /** The searches that remain. Add none that decides anything: give the message a code. */
 const EXCEPTIONS = {

@@ -114,8 +114,6 @@ export class Promoter {
   }
 
   #restoreStatus({ proposal, reportBranches, ...stored }: PromotionStatus): void {
-    // Lockstep 0.3.0 stores no log.
-    if (isDone(stored) && this.#monitor.log.passed === undefined) this.#finish(stored);
     this.#done = stored.commit === this.#monitor.log.passed?.commit ? stored : undefined;
     this.#status = (reportBranches ?? proposal) ? stored : this.#done;
   }

@@ -18,11 +18,7 @@ import { memoizeScan, once } from "../../../core/model/base/memoize.ts";
 import { isJsonEqual } from "../../../core/model/object/json.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { type EarlierUse, findEarlierUse } from "../../../core/plan/desired/earlier-use.ts";
-import {
-  findEarlierDigest,
-  findWriter,
-  toRenderedObject,
-} from "../../../core/plan/desired/rendered-object.ts";
+import { findWriter, toRenderedObject } from "../../../core/plan/desired/rendered-object.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import {
   type DesiredState,
@@ -264,8 +260,7 @@ function toDesiredCopy(
   { body, isRenewal, outdated }: KeptObject,
   snapshot: Snapshot,
 ): Manifest {
-  const digest = findEarlierDigest(object, snapshot);
-  const manifest = digest === undefined ? object.manifest : { ...object.manifest, digest };
+  const { manifest } = object;
   const outdatedOwnFields = outdated.filter(
     ({ path }) => findWriter(object, path, snapshot) !== "other",
   );

@@ -9,7 +9,6 @@ import { renderImageHistories } from "../../../core/plan/images/stored.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
-import { listPossiblyChanged } from "../../../core/plan/inventory/unfinished-work.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import {
   NO_HISTORY,
@@ -19,6 +18,7 @@ import {
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { isAwaitingApply } from "../../../core/report/documents/status-predicates.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
 import { renderReads, restoreReads } from "../../../core/rollout/restart/stored-reads.ts";
 import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
@@ -247,4 +247,16 @@ function crashLogOf(
 function ownModeOf({ mode, modeFrom }: StackStatus["objects"][number]): ObjectHistory["ownMode"] {
   if (modeFrom === "stack" && mode === "off") return undefined;
   return modeFrom === "object" ? mode : "none";
+}
+
+/**
+ * The ids of the applied objects that a rollout may have changed since this status was stored. The state's commit is
+ * stored before the first write, but the status only after the writes.
+ */
+function listPossiblyChanged(status: StackStatus, recordedCommit: string): readonly string[] {
+  const predatesRollout = status.revision !== recordedCommit;
+  return status.objects
+    .filter(({ appliedRevision }) => appliedRevision !== "")
+    .filter((each) => (predatesRollout ? each.phase !== "Done" : isAwaitingApply(each)))
+    .map(({ id }) => id);
 }

@@ -16,7 +16,6 @@ import { readImageHistories } from "../../../core/plan/images/stored.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { wasUpgraded } from "../../../core/plan/inventory/stored-upgrade.ts";
 import { findUndoneObjects } from "../../../core/plan/inventory/undone-objects.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
@@ -197,7 +196,6 @@ export class PlannerState {
   restore(status: StackStatus | undefined, stored: StoredState, storedAtMs?: number): void {
     this.history.restore(status, stored, storedAtMs);
     this.history.restoreImages(readImageHistories(stored, this.#setup.ports.digest));
-    this.#provenance.restore(status);
     this.stateAge.restore(stored);
     this.#deps.family.restore(status);
     this.receipts.restore(stored.receipts);
@@ -362,7 +360,7 @@ export class PlannerState {
     const path = this.#sourcePath;
     const rules = await this.otherAgent.beginPass();
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
-    const earlierDigests = await this.#deps.source.readGeneratedState();
+    await this.#deps.source.readGeneratedState();
     const ownDesired = await this.#deps.dependencies.overrides.apply(active.desired);
     const { desired, deleteHooks } = await family.deleteHooks.prepare(ownDesired);
     await this.stateAge.completeInventory();
@@ -408,7 +406,6 @@ export class PlannerState {
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       ...describeTarget(target, rules, state.rollouts),
       ...this.#deps.source.pins.upgradeHold.forPlanner,
-      earlierDigests,
       sourcePaths: { first: content.firstPath ?? path, current: path },
       ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback, active),
@@ -425,7 +422,7 @@ export class PlannerState {
       hooks: {
         state: content.hooks || family.findInheritedHookState(desired, content.revision === ""),
         retry: live && annotationOf(live, RETRY_HOOKS_ANNOTATION),
-        isFromEarlierAgent: wasUpgraded(content.upgrade),
+        isUntested: content.untested !== undefined,
       },
       helmObjects: await readDeployedObjects(this.#setup, { ...observed, ...options, rules }),
       hasReceipt: this.receipts.createCheck(

@@ -7,7 +7,6 @@ import { annotationOf } from "../../../core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import { findLastWrite } from "../../../core/plan/inventory/last-write.ts";
 import type { EarlierManifest, Snapshot } from "../../../core/plan/model/snapshot.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { SlowRequests } from "../../runtime/slow-requests.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
@@ -50,8 +49,6 @@ export class Provenance {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #lookups = new Map<ObjectKey, Lookup>();
-  /** The orphans of the stored status. Up to version 0.3.0, copies were among them. */
-  #storedOrphans: ReadonlySet<string> = new Set();
   #copies: ReadonlySet<ObjectKey> = new Set();
   #proven: ReadonlySet<ObjectKey> = new Set();
   #reviewed: ReadonlySet<ObjectKey> = new Set();
@@ -63,10 +60,6 @@ export class Provenance {
 
   get warnings(): readonly Warning[] {
     return warnOfCopies([...this.#copies]);
-  }
-
-  restore(status: StackStatus | undefined): void {
-    this.#storedOrphans = new Set(status?.orphans.flatMap(({ id, hook }) => (hook ? [] : id)));
   }
 
   /** The objects that do not count as members. @throws {ClusterError} */
@@ -98,7 +91,7 @@ export class Provenance {
   }
 
   #assess(key: ObjectKey, live: JsonObject): "ours" | "copy" | "unknown" {
-    if (this.#isRecorded(key, live)) return "ours";
+    if (this.#isRecorded(key)) return "ours";
     switch (this.#lookups.get(key)?.result) {
       case "found":
         return "ours";
@@ -112,11 +105,8 @@ export class Provenance {
     }
   }
 
-  #isRecorded(key: ObjectKey, live: JsonObject): boolean {
-    if (this.#proven.has(key)) return true;
-    const history = this.#deps.history.get(key);
-    if (history === undefined) return false;
-    return history.uid !== "" || !this.#storedOrphans.has(key) || !this.#isRestored(live);
+  #isRecorded(key: ObjectKey): boolean {
+    return this.#proven.has(key) || this.#deps.history.get(key) !== undefined;
   }
 
   #isRestored(live: JsonObject): boolean {
@@ -124,7 +114,7 @@ export class Provenance {
   }
 
   #needsLookup(key: ObjectKey, live: JsonObject, revision: string): boolean {
-    if (this.#isRecorded(key, live)) return false;
+    if (this.#isRecorded(key)) return false;
     const lookup = this.#lookups.get(key);
     if (lookup === undefined) return true;
     if (lookup.result === "unreachable") return this.#setup.ports.clock.now() >= this.retryAtMs;

@@ -20,11 +20,8 @@ export interface LookupOptions {
   readonly reader: Pick<LookupReader, "read" | "isOwn">;
   /** The path that errors point to. */
   readonly where: string;
-  /**
-   * Whether a denied lookup returns nothing instead of failing. This keeps stacks working whose roles
-   * predate support for `lookup`.
-   */
-  readonly toleratesDenials: boolean;
+  /** Whether a denied lookup returns nothing instead of failing. */
+  readonly toleratesDenials?: boolean;
   /** Whether to leave out the release's own objects, to reproduce its install. */
   readonly hidesOwnObjects?: boolean;
 }

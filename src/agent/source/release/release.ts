@@ -3,7 +3,7 @@ import {
   DIGEST_VERSION,
   hasGeneratedFields,
 } from "../../../core/manifests/inputs/render-digest.ts";
-import { type Manifest, type Warning, withoutSideHooks } from "../../../core/manifests/manifest.ts";
+import { type Manifest, withoutSideHooks } from "../../../core/manifests/manifest.ts";
 import type { Lookup } from "../../../core/manifests/render/lookup.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Digest } from "../../../core/model/base/digest.ts";
@@ -24,7 +24,6 @@ export interface StoredRelease extends Omit<Release, "lookups"> {
   readonly key: string;
   /** A digest of the rendered objects. */
   readonly outputDigest?: string | undefined;
-  /** Absent if the revision was rendered without `lookup`. */
   readonly lookups?: readonly Lookup[] | undefined;
 }
 
@@ -51,7 +50,7 @@ export const releaseSchema = z.object({
 
 /** A revision of a stack's Helm release, as it is kept in memory. */
 export interface ReleaseRevision extends Omit<StoredRelease, "lookups"> {
-  readonly lookups?: Lookups | undefined;
+  readonly lookups: Lookups;
 }
 
 /** As in Helm, a release with another name or namespace is another release. */
@@ -60,7 +59,6 @@ export function releaseIdOf(namespace: string, { releaseName }: HelmSettings): s
 }
 
 export function toStoredRelease({ lookups, ...release }: ReleaseRevision): StoredRelease {
-  if (lookups === undefined) return release;
   const smallestFirst = lookups.responses
     .map((response) => ({ response, size: JSON.stringify(response).length }))
     .toSorted((a, b) => a.size - b.size)
@@ -79,13 +77,4 @@ export function digestOutput(desired: readonly Manifest[], digest: Digest): stri
     .map((each) => each.digest);
   const version = manifests.some(hasGeneratedFields) ? DIGEST_VERSION : "";
   return digests.includes(undefined) ? undefined : version + digest(digests.join());
-}
-
-/** Warns of the denied lookups that were treated as finding nothing. */
-export function warnOfDenials(lookups: Lookups | undefined): readonly Warning[] {
-  return (lookups?.responses ?? []).flatMap(({ denial }) =>
-    denial === undefined
-      ? []
-      : { where: "permissions", what: `${denial}; until then it finds nothing` },
-  );
 }

@@ -17,7 +17,7 @@ const CACHED_REVISIONS_MAX = 4;
 
 /** The last known revision of a Helm release, from which the next is numbered. */
 export type ReleaseBaseline =
-  /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
+  /** Lockstep has applied this revision. */
   | ({ readonly kind: "applied" } & StoredRelease)
   /**
    * Lockstep has no stored revision. The number comes from Helm's own record, or from the state
@@ -71,7 +71,6 @@ export class HelmRevisions {
     this.#createdCount += 1;
     const options = {
       ...this.#lookupOptions,
-      toleratesDenials: baseline.kind === "applied" && mayTolerateDenials(baseline),
       hidesOwnObjects: baseline.kind === "inherited" && baseline.revision === 1 && revision === 1,
     };
     return this.remember({
@@ -84,15 +83,14 @@ export class HelmRevisions {
   }
 
   restore(stored: StoredRelease): ReleaseRevision {
-    const { revision, counter, clientSideRevision, key, outputDigest, lookups } = stored;
-    const options = { ...this.#lookupOptions, toleratesDenials: mayTolerateDenials(stored) };
+    const { revision, counter, clientSideRevision, key, outputDigest, lookups = [] } = stored;
     // The keys have the order of a new revision's, or a restart would store the same revision again.
     return {
       key,
       revision,
       counter,
       clientSideRevision,
-      lookups: lookups && new Lookups(options, lookups),
+      lookups: new Lookups(this.#lookupOptions, lookups),
       outputDigest,
     };
   }
@@ -148,14 +146,4 @@ export function isBaseline(
   { key, revision }: Pick<StoredRelease, "key" | "revision">,
 ): boolean {
   return baseline.kind === "applied" && baseline.key === key && baseline.revision === revision;
-}
-
-/** Whether the release was applied by a version of Lockstep that rendered only installs. */
-export function predatesRevisionTracking(baseline: ReleaseBaseline): boolean {
-  return baseline.kind === "applied" && baseline.lookups === undefined;
-}
-
-/** A release that predates `lookup` tolerates denials until one of its revisions has none. */
-function mayTolerateDenials({ lookups }: StoredRelease): boolean {
-  return lookups?.some(({ denial }) => denial !== undefined) ?? true;
 }

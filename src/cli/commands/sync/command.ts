@@ -2,6 +2,7 @@ import {
   confirmPrune,
   confirmReset,
   isTipReviewed,
+  releaseUpgradeHold,
   requestSync,
 } from "../../../agent/operations/controls.ts";
 import {
@@ -156,7 +157,7 @@ async function syncWithChildren(
 }
 
 /**
- * Records the user's confirmations, and a sync request if the user named an `apply.manual` stack.
+ * Records the user's confirmations, the end of an upgrade's hold, and a sync request if the user named an `apply.manual` stack.
  * @returns a status with the error if the stack must not be synced.
  */
 async function recordRequests(
@@ -189,6 +190,7 @@ async function recordRequests(
     // `refusals` is the status field for API and Git errors.
     return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
+  await releaseUpgradeHold(stack);
   const approved = selectedStack === name && (await requestSync(stack, reviewedTip, { prune }));
   const warning = approved && warnOfUndoneRollout(stack.state.rollouts);
   if (warning) stack.setup.ports.log.warn(warning, { stack: name });

@@ -3,7 +3,6 @@ import { isInAllow, toolChildDefaultsOf } from "../../config/agent-config.ts";
 import {
   type ArgoCluster,
   findOtherCluster,
-  identifyCluster,
   identifyHub,
   isForArgoCluster,
   LOCAL_CLUSTER,
@@ -76,7 +75,7 @@ function mapEnabled(application: ToolObject, name: string, context: MappingConte
     return leaveOut(application, otherCluster, argo.cluster);
   }
   const diagnostics = new Diagnostics(where, describeToolObject(id), parent.children?.accept);
-  checkDestination(body, context, diagnostics);
+  checkDestination(body, diagnostics);
   const stacks = splitIntoStacks(application);
   const stack = stacks.find((each) => each.name === name) ?? { name, source: {} };
   const { instanceName, limits, windows } = applyProject(
@@ -132,22 +131,11 @@ function isForDisabledCluster(body: JsonObject, { argo, parent }: MappingContext
   return argo.settings.isInClusterDisabled === true && isForArgoCluster(body, own.name);
 }
 
-function checkDestination(
-  body: JsonObject,
-  { argo, parent }: MappingContext,
-  diagnostics: Diagnostics,
-): void {
+function checkDestination(body: JsonObject, diagnostics: Diagnostics): void {
   const keys = ["server", "name"].filter((key) => nonEmptyAt(body, "spec", "destination", key));
   if (keys.length !== 1) {
     diagnostics.fail("has no valid destination", "either server or name in spec.destination");
   }
-  // An earlier release left such an Application out, and an upgrade deploys nothing.
-  const name = findOtherCluster(body, identifyCluster(parent));
-  if (argo.family === "new" || name === undefined || name !== argo.cluster.name) return;
-  diagnostics.fail(
-    `is for the cluster ${name}, which only a cluster Secret says is this one`,
-    `${name} as cluster.argocd.name, in the agent's configuration`,
-  );
 }
 
 function leaveOut({ id, where }: ToolObject, otherCluster: string, cluster: ArgoCluster): Mapping {

@@ -27,9 +27,7 @@ export function credentialsFor(
   diagnostics: Diagnostics,
 ): AddCredentials {
   const { source, allow } = toolChildDefaultsOf(parent);
-  // An account that an earlier release ran with may have no right to the Secret.
-  const mayLackRight = parent.serviceAccount !== undefined && argo.family !== "new";
-  const mayRead = isInAllow(allow, "Secret", argo.namespace) && !mayLackRight;
+  const mayRead = isInAllow(allow, "Secret", argo.namespace);
   return (keys, url) => {
     // Without a URL, the keys stand for the parent's repository.
     const address = textAt(keys, "url") ?? textAt(keys, "repository") ?? source.url;

@@ -58,14 +58,11 @@ export function findNamespaceToRead(
 export function combineSurroundings(
   stack: StackConfig,
   namespace: string,
-  found: Pick<Surroundings, "family" | "live"> & { readonly inGit: readonly ArgoObject[] },
+  found: Pick<Surroundings, "live"> & { readonly inGit: readonly ArgoObject[] },
   memos: Memos = new Memos(),
 ): Surroundings {
-  const { inGit, family } = found;
-  const { objects: liveObjects = [], unreadable: failures = {}, isForbidden } = found.live ?? {};
-  // The roles of an earlier release lack the rights, and must go on working.
-  const hasEarlierRoles = family === undefined && isForbidden === true;
-  const unreadable = hasEarlierRoles ? {} : failures;
+  const { inGit } = found;
+  const { objects: liveObjects = [], unreadable = {} } = found.live ?? {};
   // Someone may add the credentials to a Secret that has none in Git.
   const replaced = new Set(
     inGit.flatMap(({ id, hasCredentials }) => (hasCredentials === false ? [] : id.kind + id.name)),
@@ -81,16 +78,12 @@ export function combineSurroundings(
   const settings = configMap
     ? settingsFor(finish(memos.callInSteps(readSettings, configMap)), cluster.servers[0] ?? "")
     : withoutSettings(unreadable.ConfigMap);
-  const reasons = Object.values(failures);
-  const what = `run lockstep install again to use Argo CD's projects and settings, because ${reasons[0]}`;
-  const warnings = [...settings.warnings, ...(hasEarlierRoles ? [{ where: "roles", what }] : [])];
   return {
     namespace,
     cluster,
     repositories: objects.filter(({ hasCredentials }) => hasCredentials !== undefined),
-    settings: { ...settings, warnings },
-    live: found.live && { ...found.live, unreadable },
-    family: family ?? (reasons.length === 0 ? "upgraded" : undefined),
+    settings,
+    live: found.live,
   };
 }
 

@@ -10,7 +10,7 @@ import type { ToolObject } from "../../compat/tool.ts";
 import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import { isInAllow, type StackConfig } from "../agent-config.ts";
-import type { ArgoContext, FamilyAge, KindFilter, Surroundings } from "../surroundings/model.ts";
+import type { ArgoContext, KindFilter, Surroundings } from "../surroundings/model.ts";
 import type { ArgoObject, LiveArgo } from "../surroundings/objects.ts";
 import { findProjectDenial } from "../values/project-limits.ts";
 import type { Declarations } from "./declarations.ts";
@@ -38,8 +38,6 @@ export class ArgoIndex {
   readonly #live: readonly (LiveArgo | undefined)[];
   readonly #configured: readonly unknown[];
   readonly #memos: Memos;
-  /** By top-level stack. One without recorded children of Argo CD has no entry. */
-  readonly #ages = new Map<string, FamilyAge>();
   readonly #qualified: readonly ToolObject[];
   /** By top-level stack and namespace. */
   readonly #surroundings = new Map<string, Surroundings>();
@@ -55,11 +53,10 @@ export class ArgoIndex {
       const { tool } = memos.call(recordedDeclarationOf, state);
       if (tool?.name !== "argocd") continue;
       owners.set(state.name, tool.id);
-      this.#ages.set(state.root, this.#ages.get(state.root) ?? tool.family);
     }
     this.#liveArgoOf = liveArgoOf;
     this.#configured = stacks.flatMap((each) =>
-      each.parent ? [] : [each.argocd, each.clusterMetadata, this.ageOf(each)],
+      each.parent ? [] : [each.argocd, each.clusterMetadata],
     );
     const accounts = new Map(stacks.map(({ name, serviceAccount }) => [name, serviceAccount]));
     this.#inGit = stacks.flatMap((stack) => {
@@ -91,10 +88,6 @@ export class ArgoIndex {
     );
   }
 
-  ageOf(stack: StackConfig): FamilyAge {
-    return this.#ages.has(rootNameOf(stack)) ? this.#ages.get(rootNameOf(stack)) : "new";
-  }
-
   surroundingsOf(stack: StackConfig, namespace: string): Surroundings {
     const root = rootNameOf(stack);
     const cached = this.#surroundings.get(`${root}/${namespace}`);
@@ -102,7 +95,7 @@ export class ArgoIndex {
     const inGit = this.#inGit.flatMap((each) =>
       each.root === root && each.object.id.namespace === namespace ? each.object : [],
     );
-    const found = { inGit, live: this.#liveArgoOf?.(namespace), family: this.ageOf(stack) };
+    const found = { inGit, live: this.#liveArgoOf?.(namespace) };
     const result = combineSurroundings(stack, namespace, found, this.#memos);
     this.#surroundings.set(`${root}/${namespace}`, result);
     return result;

@@ -233,7 +233,7 @@ function buildConversion(
   declaration: Declaration,
   object: ToolObject,
   { mapping, usedObjects, conflicts }: MappingResult,
-  { argo, generatedFor, parent }: ConversionContext,
+  { generatedFor, parent }: ConversionContext,
 ): Conversion {
   const [missingLogin] = usedObjects.flatMap((each) => findMissingLogin(each, parent) ?? []);
   const login = missingLogin && describeMissingLogin(missingLogin);
@@ -249,7 +249,7 @@ function buildConversion(
     ...(mapping.type === "invalid" ? mapping.problems : []),
   ];
   const stackMapping = mapping.type === "stack" ? mapping : undefined;
-  const marks = { argocd: { generatedFor, family: argo.family }, flux: {} }[object.tool];
+  const marks = { argocd: { generatedFor }, flux: {} }[object.tool];
   const tool = {
     ...toolOriginOf(object, mapping),
     ...marks,

@@ -30,7 +30,6 @@ const toolSchema = z.object({
   prunesOnRemoval: z.boolean(),
   isOnHub: z.literal(true).optional(),
   generatedFor: z.string().optional(),
-  family: z.enum(["new", "upgraded"]).optional(),
   keptBecause: z.string().max(200).optional(),
   sourceOrder: z
     .object({ positions, laterStacks: z.array(z.object({ name: z.string(), positions })) })
@@ -165,21 +164,6 @@ export function listRecordedEnvironments(
     each === "foreign" || each.parent !== set
       ? []
       : (recordedDeclarationOf(each).environment ?? []),
-  );
-}
-
-const SURROUNDINGS_KEY = /^(?:allow|family|generatedFor|ignore|secretRef|windows)$/;
-
-/**
- * A child's recorded settings, without those that Argo CD's projects, Secrets and `argocd-cm` may change, or
- * that an upgrade adds.
- */
-export function declaredSettingsOf({ parent }: StackConfig): string | undefined {
-  const { settings } = parent?.record ?? {};
-  const isArgo = parent?.tool?.name === "argocd";
-  if (settings === undefined || !(isArgo || parent?.environment)) return settings;
-  return JSON.stringify(parseSettings(settings), (key, value: Json) =>
-    key === "endsOnClose" || (isArgo && SURROUNDINGS_KEY.test(key)) ? undefined : value,
   );
 }
 

@@ -1,7 +1,6 @@
 import type { RecordedChild } from "../../plan/inventory/child-record.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { LOCAL_CLUSTER } from "../surroundings/cluster.ts";
-import type { FamilyAge } from "../surroundings/model.ts";
 import type { ConvertedDeclarations } from "./conversion.ts";
 import type { Declarations } from "./declarations.ts";
 import { recordedDeclarationOf } from "./record.ts";
@@ -25,7 +24,6 @@ export function guardApplicationSet(
   declarations: ConvertedDeclarations,
   set: StackConfig,
   recordedChildren: readonly RecordedChild[],
-  family: FamilyAge,
 ): ConvertedDeclarations {
   function hold(phrase: string, expected: string): ConvertedDeclarations {
     const what = `ApplicationSet ${set.parent?.tool?.id.name ?? set.name} ${phrase}`;
@@ -33,7 +31,7 @@ export function guardApplicationSet(
     return { children: [], isComplete: false, problems: [problem] };
   }
   const { name = LOCAL_CLUSTER.name } = declarations.generatedFor ?? {};
-  if (!hasUnconfirmedName(declarations, recordedChildren, family)) {
+  if (!hasUnconfirmedName(declarations, recordedChildren)) {
     if (!set.applicationSet || !isEmptied(declarations, recordedChildren)) return declarations;
     return hold(
       "no longer yields any Application, so none is removed",
@@ -53,13 +51,10 @@ export function guardApplicationSet(
 function hasUnconfirmedName(
   { generatedFor }: Declarations,
   children: readonly RecordedChild[],
-  family: FamilyAge,
 ): boolean {
   if (generatedFor === undefined) return false;
   const { name, origin, effect } = generatedFor;
   if (origin === "configured" || effect === "none") return false;
-  // An upgrade must not start Applications either.
-  if (family !== "new" && effect === "changes") return true;
   return children.some((each) => {
     const recorded = recordedDeclarationOf(each).tool?.generatedFor;
     return recorded !== name && (recorded !== undefined || effect === "changes");

@@ -288,7 +288,7 @@ class TreeBuilder {
       return undefined;
     }
     const converted = memos.call(convertDeclarations, declarations, parent, toolObjects, memos);
-    return guardApplicationSet(converted, parent, records, toolObjects.argo.ageOf(parent));
+    return guardApplicationSet(converted, parent, records);
   }
 
   /**

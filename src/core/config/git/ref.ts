@@ -75,7 +75,7 @@ export function tagRulesOf({ tagRules }: Pick<SourceRef, "tagRules">): TagRules 
 }
 
 /** Whether a Git or OCI source follows a range of versions. */
-export function hasVersionRange(source: SourceRef): boolean {
+function hasVersionRange(source: SourceRef): boolean {
   return (rangeOf(source) ?? source.artifact?.semver) !== undefined;
 }
 

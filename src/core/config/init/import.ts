@@ -191,7 +191,7 @@ function convert(
   const context = {
     parent,
     siblings: [object],
-    argo: combineSurroundings(parent, object.id.namespace, { inGit: [], family: "new" }),
+    argo: combineSurroundings(parent, object.id.namespace, { inGit: [] }),
     memos: new Memos(),
     find,
     peek,

@@ -59,7 +59,6 @@ export function validateConfig(yaml: LocatedYaml, stackPrefix?: string): Parsed<
   if (!input.success || problems.length > 0) return { ok: false, problems };
   const warnings = [
     ...warnAboutAlias(input.data, yaml),
-    ...warnAboutImportedCharts(input.data, yaml),
     ...warnAboutSlowRegexes(input.data.stacks, yaml),
   ];
   return { ok: true, value: { config: normalise(input.data, yaml), warnings } };
@@ -73,20 +72,6 @@ function warnAboutAlias({ stacks }: ConfigFile, yaml: LocatedYaml): readonly War
       : {
           where: yaml.keyLocation(["stacks", index, "prune", "protected"]),
           what: `prune.protected removes protection, so Lockstep may delete ${prune.protected.join(", ")}; rename it to prune.allowKinds, or remove it to protect them`,
-        },
-  );
-}
-
-/** Earlier releases imported an Application with a published chart and `$values` in this form. */
-function warnAboutImportedCharts({ stacks }: ConfigFile, yaml: LocatedYaml): readonly Warning[] {
-  return stacks.flatMap(({ name, helm, source }, index) =>
-    helm.chart === undefined ||
-    source.conventions !== "argocd" ||
-    valueAt(yaml.json, "stacks", index, "source", "path") !== undefined
-      ? []
-      : {
-          where: yaml.keyLocation(["stacks", index, "helm", "chart"]),
-          what: `stack ${name} applies every manifest of its repository besides the chart; import its Application again with lockstep init, or set source.path`,
         },
   );
 }

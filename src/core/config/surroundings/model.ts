@@ -16,14 +16,7 @@ export interface Surroundings {
   readonly settings: ArgoSettings;
   /** `undefined` if no cluster is read. */
   readonly live?: LiveArgo | undefined;
-  readonly family: FamilyAge;
 }
-
-/**
- * Whether the children of a top-level stack ran under a release that did not read the surroundings.
- * They are then `upgraded` once the cluster has been read, and `undefined` until then.
- */
-export type FamilyAge = "new" | "upgraded" | undefined;
 
 /** A child's share of the surroundings. */
 export interface ArgoContext {

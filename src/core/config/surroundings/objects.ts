@@ -40,8 +40,6 @@ export interface LiveArgo {
   readonly tracking?: Texts;
   /** Why a kind could not be listed. */
   readonly unreadable: Readonly<Partial<Record<LiveKind, string>>>;
-  /** Whether a list failed, and all that did were forbidden. */
-  readonly isForbidden?: boolean;
 }
 
 /** The result of one of `LIVE_SELECTIONS`. */
@@ -151,7 +149,6 @@ export function toLiveArgo(namespace: string, lists: readonly LiveList[]): LiveA
       ({ id, body }) => readArgoObject(id, body, `${id.kind} ${namespace}/${id.name}`) ?? [],
     ),
     unreadable: Object.fromEntries(failures.map(({ kind, reason }) => [kind, reason])),
-    isForbidden: failures.length > 0 && failures.every(({ isForbidden }) => isForbidden),
   };
 }
 

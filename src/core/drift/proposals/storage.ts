@@ -4,7 +4,6 @@ import { maskCredentials, maskedName } from "../../model/base/masking.ts";
 import { canonicalText, type Json, parseStrictJson } from "../../model/object/json.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { unadoptedReason } from "../../report/documents/schema-types.ts";
-import { groupIntoEdits } from "../edits.ts";
 import { hasSecret, isPartOfEdit, withoutValues } from "./candidates.ts";
 import { isPending } from "./outcomes.ts";
 import {
@@ -45,15 +44,10 @@ const pullRequestNumber = z.int().min(UNCONFIRMED_PULL_REQUEST);
 
 /** One drift, with the fields of its proposal. */
 const storedDrift = z.object({
-  /** The drifts of one edit have the same number. Earlier releases stored none. */
-  edit: z.int().exactOptional(),
+  /** The drifts of one edit have the same number. */
+  edit: z.int(),
   id: z.string(),
-  /**
-   * `missing` if the values are withheld, which older releases skip. After a downgrade, they would
-   * otherwise read an entry without values as a removal.
-   */
   class: driftClass,
-  withheldClass: driftClass.exactOptional(),
   path: z.string(),
   desired: jsonText,
   live: jsonText,
@@ -147,7 +141,6 @@ function toStoredDrifts(proposal: ProposedEdit, edit: number): readonly StoredDr
     ...(keptAs !== undefined && { keptAs }),
     id: objectKey(id),
     ...drift,
-    ...(drift.withheld !== undefined && { class: "missing", withheldClass: drift.class }),
     ...(desired !== undefined && { desired: canonicalText(desired) }),
     ...(live !== undefined && { live: canonicalText(live) }),
     ...otherFields,
@@ -173,15 +166,8 @@ export function parseProposals(stored: string): StoredProposals {
       entries[index] ? [] : (editNumber.safeParse(each).data?.edit ?? []),
     ),
   );
-  const intact = entries.flatMap((each) =>
-    each && !damaged.has(each.entry.edit ?? -1) ? each : [],
-  );
-  const edits = [...Map.groupBy(intact, ({ entry }) => editKeyOf(entry)).values()].flatMap(
-    (group): readonly (readonly ParsedEntry[])[] =>
-      group[0]?.entry.edit === undefined
-        ? groupIntoEdits(group.map((each) => ({ ...each.drift, ...each })))
-        : [group],
-  );
+  const intact = entries.flatMap((each) => (each && !damaged.has(each.entry.edit) ? each : []));
+  const edits = [...Map.groupBy(intact, ({ entry }) => editKeyOf(entry)).values()];
   return { proposals: edits.flatMap(toProposal).slice(-TRACKED_PROPOSALS_MAX), notes };
 }
 
@@ -192,9 +178,8 @@ interface ParsedEntry {
   readonly entry: StoredDrift;
 }
 
-/** Earlier releases tracked single fields. Those that one pass reverted share its time. */
-function editKeyOf({ edit, id, stack, state, foundAtMs, isDeclined }: StoredDrift): string {
-  return JSON.stringify([id, stack, edit ?? [state === "reverted" ? foundAtMs : isDeclined]]);
+function editKeyOf({ edit, id, stack }: StoredDrift): string {
+  return JSON.stringify([id, stack, edit]);
 }
 
 function toProposal(edit: readonly ParsedEntry[]): ProposedEdit | [] {
@@ -226,13 +211,9 @@ function readValue(stored: string | undefined): Json | undefined {
   return stored === undefined ? undefined : parseStrictJson(stored)?.value;
 }
 
-function readWithheld(
-  drift: ProposedDrift,
-  { excerpt, keptAs, path, withheldClass }: StoredDrift,
-): ProposedDrift {
+function readWithheld(drift: ProposedDrift, { excerpt, keptAs }: StoredDrift): ProposedDrift {
   return {
     ...drift,
-    class: withheldClass ?? (path === "" ? "missing" : "changed"),
     ...(excerpt && { excerpt: excerpt.map(maskCredentials) }),
     ...(keptAs !== undefined && { edit: keptAs }),
   };

@@ -17,7 +17,6 @@ const RUN_FLAGS = [
   "isSkipped",
   "isTimedOut",
   "isRepeat",
-  "isForbidden",
 ] as const;
 
 /** The latest run of one hook. */
@@ -42,8 +41,6 @@ export interface Run {
   readonly isTimedOut?: boolean;
   /** A test that runs a second time, because its first run was interrupted. */
   readonly isRepeat?: boolean;
-  /** It was skipped, because the stack lacks a right that it needs. */
-  readonly isForbidden?: boolean;
   /** How many failed runs of an install came before it. */
   readonly retryCount?: number | undefined;
   /**
@@ -53,7 +50,6 @@ export interface Run {
   readonly failure?: FailedContainer | undefined;
 }
 
-/** None of these is the status of a run, so an earlier release ignores the line of a pause. */
 const PAUSE_STAGES = ["hook", "between", "apply"] as const;
 
 /** A pause of reverts that a pre-hook began. */
@@ -162,7 +158,6 @@ export function isHookStateIntact(text: string): boolean {
   );
 }
 
-/** An earlier release takes this word for an unknown flag, and ignores it. */
 function formatFailure({ pod, container, lastExit: { code, reason } }: FailedContainer): string {
   return `exit=${pod},${container},${code},${reason.replaceAll(/\W/g, "").slice(0, 64)}`;
 }
@@ -182,4 +177,9 @@ function readPause(words: readonly string[]): RecordedPause | undefined {
   return stage === "hook" && keys.length === 0
     ? undefined
     : { stage, startedAtMs, hookEndedAtMs, keys };
+}
+
+/** When the stack was last installed again from scratch. */
+export function findReinstallTime(stored: string): number | undefined {
+  return parseHookState(stored)?.reinstallTimesMs.at(-1);
 }

@@ -9,6 +9,7 @@ import { earliest, type OrphanPlan } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { findDeleteProtection } from "../policy/keep.ts";
+import { isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { planCleanup } from "./deletion.ts";
 
 const CAUSE = {
@@ -39,8 +40,9 @@ export function withJobExpiry(plan: OrphanPlan, { snapshot }: PlanContext): Orph
   const expiryMs = job && findTtlEndMs(job);
   if (job === undefined || expiryMs === undefined) return plan;
   if (mayStillBeDeclared(plan, snapshot) || !mayDelete(job, plan, snapshot)) return plan;
-  // An upgrade of the agent deletes nothing, and its hold ends as soon as the stack is in sync.
-  if (snapshot.upgrade?.isHeld || snapshot.upgradedAt === snapshot.desired.revision) return plan;
+  // An upgrade of the agent deletes nothing, and its hold ends as soon as no object differs.
+  if (isHeldAfterUpgrade(objectKey(plan.ref.id), snapshot)) return plan;
+  if (snapshot.upgradedAt === snapshot.desired.revision) return plan;
   return expiryMs > snapshot.nowMs
     ? { ...plan, requeueAtMs: earliest([plan.requeueAtMs, expiryMs]) }
     : planCleanup(job, CAUSE, snapshot);

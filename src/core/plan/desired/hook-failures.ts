@@ -1,6 +1,5 @@
 // What follows a failure: retries of an install, `SyncFail` hooks, and hooks that lack a right.
 
-import { isSideHook, phaseNameOf } from "../../manifests/hook-annotations.ts";
 import { type HookState, hasFailed, type Run } from "../../manifests/hooks/state.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import type { Snapshot, WriteError } from "../model/snapshot.ts";
@@ -43,21 +42,4 @@ export function isDegraded({ key, isPending, manifest }: ObjectState, snapshot: 
   const isApplied = !isPending && manifest.hook === undefined;
   const rollout = isApplied ? snapshot.rollouts.get(key) : undefined;
   return rollout !== undefined && snapshot.memos.call(assessHealth, rollout).kind === "failed";
-}
-
-/** Whether the stack lacks a right for an object of the phase of this test or `SyncFail` hook. */
-export function isPhaseForbidden(
-  { manifest: { hook } }: ObjectState,
-  hooks: readonly ObjectState[],
-  recorded: HookState | undefined,
-): boolean {
-  return hooks.some((each) => {
-    const { manifest, observation, key } = each;
-    if (!hook || !manifest.hook || !isSideHook(manifest.hook)) return false;
-    return (
-      phaseNameOf(manifest.hook) === phaseNameOf(hook) &&
-      ((observation?.kind === "unreadable" && observation.isForbidden === true) ||
-        findRejection(each, recorded?.runs.get(key))?.code === "forbidden")
-    );
-  });
 }

@@ -176,11 +176,7 @@ function describeTask(item: ObjectState, state: HookState, snapshot: Snapshot): 
       };
     }
     case "complete":
-      return asDone(run.isForbidden === true ? withRightsWarning(item) : item, {
-        status,
-        isNotRun: run.isSkipped === true,
-        deleteAtMs,
-      });
+      return asDone(item, { status, isNotRun: run.isSkipped === true, deleteAtMs });
     // `lost`: the task was deleted before its outcome was recorded.
     case "failed":
     case "lost": {
@@ -194,11 +190,6 @@ function describeTask(item: ObjectState, state: HookState, snapshot: Snapshot): 
       return { ...item, jobOutcome: "failed", isPending: false, hook };
     }
   }
-}
-
-function withRightsWarning(item: ObjectState): ObjectState {
-  const what = `${item.key} was not run, because the stack lacks a right for it; run lockstep check, and grant what it lists`;
-  return { ...item, warnings: [...item.warnings, { where: "permissions", what }] };
 }
 
 /** A failed `SyncFail` hook, or a test after an ignored failure. It holds nothing, and does not start any more. */

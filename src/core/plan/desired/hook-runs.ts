@@ -21,12 +21,12 @@ import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findFailedContainer } from "../../rollout/health/stall-cause.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
-import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
+import { isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { digestsOf, serializeManifest, shortDigest } from "./content-digests.ts";
 import { markedReleaseOf } from "./helm-marks.ts";
 import { isOverdue } from "./hook-deadline.ts";
 import { checkStorageEviction } from "./hook-eviction.ts";
-import { countDueRetry, findRejection, isDegraded, isPhaseForbidden } from "./hook-failures.ts";
+import { countDueRetry, findRejection, isDegraded } from "./hook-failures.ts";
 import { isRepeatDue, isTest, judgeTestRun } from "./hook-tests.ts";
 import { mayHaveOutlivedRemoval } from "./installation.ts";
 import { isDesiredApplied, isLiveAsRendered, isSyncedExternally } from "./live-match.ts";
@@ -92,7 +92,7 @@ function findRuns(retryDigest: string, context: RunInputs): HookState["runs"] {
     const { trigger, isTask } = item.manifest.hook ?? {};
     const run =
       trigger === "failure" && isTask && findFailureRun(item, { runs, retryDigest }, context);
-    if (run) runs.set(item.key, unlessForbidden(item, run, context));
+    if (run) runs.set(item.key, run);
   }
   return runs;
 }
@@ -189,20 +189,7 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
 
 function findRunOfPhase(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
   if (hook.trigger === "delete") return keepOrAddRun(item, findLastRun(item, context), context);
-  if (!hook.isTest) return findRun(item, hook, context);
-  const run = findTestRun(item, context);
-  return run && unlessForbidden(item, run, context);
-}
-
-/** Roles that an earlier release generated may not cover a test or a `SyncFail` hook. */
-function unlessForbidden(
-  item: ObjectState,
-  run: Run,
-  { recordedState, snapshot, states }: RunInputs,
-): Run {
-  if (run.status !== "pending" || !isPhaseForbidden(item, states.hooks, recordedState)) return run;
-  const skipped = { isSkipped: true, isForbidden: true };
-  return { ...run, ...skipped, status: "complete", endedAtMs: snapshot.nowMs };
+  return hook.isTest ? findTestRun(item, context) : findRun(item, hook, context);
 }
 
 /** A `SyncFail` hook runs once for each content, and for each retry that a user asks for. */
@@ -215,7 +202,8 @@ function findFailureRun(
   const lastRun = findLastRun(item, context);
   const { status, id: lastId = uidOf(item.live ?? {}), contentDigest: lastDigest } = lastRun ?? {};
   const contentDigest = shortDigest(snapshot, digestsOf(snapshot).all + retryDigest);
-  const mayStart = !snapshot.isRollback && !snapshot.upgrade?.isHeld && !isReadOnly(item);
+  const mayStart =
+    !snapshot.isRollback && !isHeldAfterUpgrade(item.key, snapshot) && !isReadOnly(item);
   if (lastDigest === contentDigest && (mayStart || status !== "pending")) return lastRun;
   if (!mayStart || !hasSyncFailed(runs, context)) {
     return status === "running" || status === "complete" ? lastRun : undefined;
@@ -263,7 +251,7 @@ function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undef
   }
   if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
   const run = findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
-  // The first release recorded no runs, so only a Job shows that its hook has run.
+  // Without recorded runs, only a Job shows that its hook has run.
   const hasRunUnrecorded = context.recordedState === undefined && run?.status !== "pending";
   return !hasRunUnrecorded && keepsRunAfterUpgrade(item, lastRun, context) ? lastRun : run;
 }
@@ -275,19 +263,16 @@ function findLastRun(item: ObjectState, { recordedState, snapshot }: RunInputs):
 
 function findTestRun(item: ObjectState, context: RunInputs): Run | undefined {
   const lastRun = findLastRun(item, context);
-  if (context.snapshot.isRollback === true || (lastRun === undefined && predatesTests(context))) {
+  if (context.snapshot.isRollback === true || (lastRun === undefined && staysUntested(context))) {
     return skipRun(item, lastRun, context);
   }
   return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
 }
 
-/**
- * Whether the release may have been rolled out by an agent that ran no tests. The hold after an upgrade
- * cannot tell, because it may end before a parent has declared its child's tests.
- */
-function predatesTests({ snapshot, states, recordedState }: RunInputs): boolean {
+/** Whether the release was rolled out without its tests, and has not changed since. */
+function staysUntested({ snapshot, states, recordedState }: RunInputs): boolean {
   return (
-    snapshot.hooks?.isFromEarlierAgent === true &&
+    snapshot.hooks?.isUntested === true &&
     !states.hooks.some((each) => isTest(each) && recordedState?.runs.has(each.key) === true) &&
     !states.some(
       (each) =>
@@ -304,8 +289,7 @@ function keepsRunAfterUpgrade(
   lastRun: Run | undefined,
   { snapshot, recordedState, isRetryRequested }: RunInputs,
 ): boolean {
-  const isUnchanged = isHeldAfterUpgrade(key, snapshot) || hasEarlierDigest(key, snapshot);
-  if (!isUnchanged || recordedState?.isResetting === true) return false;
+  if (!isHeldAfterUpgrade(key, snapshot) || recordedState?.isResetting === true) return false;
   return !(isRetryRequested && hasFailed(lastRun));
 }
 
@@ -318,8 +302,6 @@ export function isRunHeldAfterUpgrade(
   if (!isHeldAfterUpgrade(item.key, snapshot) || isReadOnly(item)) return false;
   if (isSideHook(item.manifest.hook)) return false;
   const run = runs.get(item.key);
-  // Such a run's digest differs only because it cannot be computed any more.
-  if (run !== undefined && hasEarlierDigest(item.key, snapshot)) return false;
   return (
     item.manifest.hook?.operations.includes(operation) === true &&
     (run === undefined || run.status === "complete") &&

@@ -51,8 +51,6 @@ export function withDeletedJobResult(
     readonly isGone: boolean;
     readonly isManifestUnchanged: boolean;
     readonly finalState: JsonObject | undefined;
-    /** Its outcome was recorded for this manifest, but under a digest without version. */
-    readonly hasEarlierDigest?: boolean;
   },
   createdHash: string,
 ): ObjectHistory {
@@ -60,9 +58,6 @@ export function withDeletedJobResult(
   const desiredHash = createdHash.slice(0, HASH_LENGTH);
   if (isGone && history.undone?.desiredHash === desiredHash) {
     return { ...history, ended: history.undone, undone: undefined };
-  }
-  if (isGone && job.hasEarlierDigest === true && history.ended !== undefined) {
-    return { ...history, ended: { ...history.ended, desiredHash } };
   }
   if (!isGone || !isManifestUnchanged || finalState === undefined) return history;
   const outcome = uidOf(finalState) === history.uid ? outcomeOf(finalState) : undefined;

@@ -52,7 +52,7 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
 }
 
 /** Whether a live object has the manifest's values, ignoring generated fields. */
-export function hasFixedFields(live: JsonObject, { body, rendering }: Manifest): boolean {
+function hasFixedFields(live: JsonObject, { body, rendering }: Manifest): boolean {
   const fields = rendering?.generated ?? [];
   const fixedFields = fields.reduce((rest, { path }) => setField(rest, path, null), body);
   return isStoredAs(fixedFields, live);

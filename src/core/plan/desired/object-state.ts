@@ -53,7 +53,6 @@ import {
 } from "../policy/owner.ts";
 import { findRevertRequest, type RevertRequest } from "../policy/revert-request.ts";
 import { findSharedNamespace, type Sharing } from "../policy/shared-namespace.ts";
-import { hasEarlierDigest } from "../policy/upgrade.ts";
 import {
   type DesiredObject,
   findDataWriters,
@@ -236,7 +235,6 @@ export function buildObjectState(
     isGone,
     isManifestUnchanged: equalsLastApplied(lastApplied, wanted),
     finalState: snapshot.deletedJobs.get(key),
-    hasEarlierDigest: hasEarlierDigest(key, snapshot),
   };
   const history = withDeletedJobResult(storedHistory, deletion, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
@@ -475,9 +473,11 @@ function findAppliedManifest(
     observed.digest === undefined
       ? revision === snapshot.desired.revision
       : observed.digest === manifest.digest;
-  const appliedManifest = isCurrent
-    ? (manifest.asApplied ?? manifest)
-    : snapshot.earlierManifests.get(manifestAtKey(key, revision, observed.digest));
+  const appliedManifest =
+    snapshot.upgrade?.applied.get(key) ??
+    (isCurrent
+      ? (manifest.asApplied ?? manifest)
+      : snapshot.earlierManifests.get(manifestAtKey(key, revision, observed.digest)));
   if (appliedManifest === undefined) return undefined;
   if (appliedManifest === "unreachable") return { kind: "unreachable", revision };
   // A manifest in another API version can be neither compared with the live object nor applied at

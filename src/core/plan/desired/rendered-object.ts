@@ -10,18 +10,14 @@ import {
   findLiveValue,
   setField,
 } from "../../manifests/inputs/generated/generated-fields.ts";
-import { findPattern, mayDependOnGit } from "../../manifests/inputs/generated/pattern.ts";
 import type { WriterOf } from "../../manifests/inputs/kept/copies.ts";
 import type { RenderedObject } from "../../manifests/inputs/kept/rendered-strings.ts";
-import { appliedDigestOf, hasDigestVersion } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject, PathSegment } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { modeOf } from "../model/mode.ts";
 import { findSkip } from "../model/skip.ts";
 import { findLive, manifestAtKey, NO_HISTORY, type Snapshot } from "../model/snapshot.ts";
-import { hasEarlierDigest, isHeldAfterUpgrade } from "../policy/upgrade.ts";
-import { hasFixedFields } from "./live-release.ts";
 import { readAppliedDigest, readWrittenRevision } from "./object-state.ts";
 
 /** Collects what decides the generated values of a manifest. */
@@ -40,7 +36,6 @@ export function toRenderedObject(
     kept: new Map([...kept].filter(([, { isRemoved }]) => usesRemoved || !isRemoved)),
     access: findAccess(manifest, snapshot),
     isRollback: snapshot.isRollback,
-    isUnchangedSinceUpgrade: hasEarlierDigest(key, snapshot),
   };
   const isEnforced = applied !== "none" && object.access === "writable";
   return isEnforced ? { ...object, live: withoutHelmEdits(object) } : object;
@@ -99,28 +94,6 @@ function findApplied(manifest: Manifest, snapshot: Snapshot): RenderedObject["ap
   const earlier = earlierManifests.get(manifestAtKey(key, revision, digest));
   if (earlier === undefined) return "unread";
   return typeof earlier === "object" ? earlier : "unknown";
-}
-
-/**
- * The digest without version that an object goes on with until the stack changes, so that an upgrade of the
- * agent writes nothing.
- */
-export function findEarlierDigest(object: RenderedObject, snapshot: Snapshot): string | undefined {
-  const { manifest, live, isUnchangedSinceUpgrade } = object;
-  const key = objectKey(manifest.id);
-  const digest = snapshot.history.get(key)?.appliedDigest ?? appliedDigestOf(live);
-  if (!isUnchangedSinceUpgrade || digest === undefined || hasDigestVersion(digest)) {
-    return undefined;
-  }
-  // Other new rules may have changed the manifest. That must stay a held change, and not become drift.
-  if (live && isHeldAfterUpgrade(key, snapshot) && !hasFixedFields(live, manifest)) {
-    return undefined;
-  }
-  // Only the applied manifest shows whether a hash is stale. The planner reads it if the digests differ.
-  const needsApplied = manifest.rendering?.generated.some(
-    ({ pinned }) => pinned && findPattern(pinned).holes.some(mayDependOnGit),
-  );
-  return needsApplied && findApplied(manifest, snapshot) === "unread" ? undefined : digest;
 }
 
 /** Whether a change to the object's generated values would be applied. */

@@ -3,26 +3,25 @@ import { isScaledToZero } from "../../drift/drift.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROLLER_ANNOTATIONS } from "../../manifests/parsing/normalization.ts";
-import { isTreatedAsExternal, type ObjectState } from "../desired/object-state.ts";
+import type { ObjectState } from "../desired/object-state.ts";
 import { ownEntryOf } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { DriftDecision } from "./detection.ts";
 
-/** The first release applied these. Giving them up deploys nothing. */
+/** Giving these up deploys nothing. */
 const HARMLESS_PATHS = CONTROLLER_ANNOTATIONS.map((key) => metadataPath("annotations", key));
 
 /**
- * The last applied state is rendered again from its commit, and after an upgrade of the agent the
- * result may differ from what was applied. An edit takes a field's ownership, so a value that
- * differs while we still own it shows that, and so does the revision that the previous version stored. The
- * difference is then a pending change, not drift.
+ * Without a stored revision, the last applied state is rendered again from its commit, and after an upgrade of the
+ * agent the result may differ from what was applied. An edit takes a field's ownership, so a value that differs while
+ * we still own it shows that. The difference is then a pending change, not drift.
  *
  * @returns the object with an unknown last applied state, or `undefined` if it has no such value.
  */
 export function findRenderDifference(
   item: ObjectState,
   { found }: DriftDecision,
-  { desired, upgrade, rules }: Snapshot,
+  { upgrade, rules }: Snapshot,
 ): ObjectState | undefined {
   const { live, lastApplied } = item;
   if (upgrade === undefined || live === undefined || lastApplied.kind !== "known") return undefined;
@@ -37,12 +36,7 @@ export function findRenderDifference(
         !HARMLESS_PATHS.some((each) => dequal(each, parsedPath)),
     );
   const { revision } = lastApplied.desired;
-  const differsFromStored =
-    upgrade.differing.has(item.key) &&
-    !item.isPending &&
-    !isTreatedAsExternal(item) &&
-    (upgrade.isHeld || revision !== desired.revision);
-  return differs || differsFromStored
+  return differs
     ? { ...item, isPending: true, lastApplied: { kind: "lost", revision } }
     : undefined;
 }

@@ -211,9 +211,8 @@ function commonFields(snapshot: Snapshot): Partial<Snapshot> {
     isSuspended = false,
     isRollback = false,
     upgrade,
-    earlierDigests,
   } = snapshot;
-  return { nowMs, desired, rules, digest, memos, isSuspended, isRollback, upgrade, earlierDigests };
+  return { nowMs, desired, rules, digest, memos, isSuspended, isRollback, upgrade };
 }
 
 function settingsOf(snapshot: Snapshot): readonly unknown[] {
@@ -223,7 +222,6 @@ function settingsOf(snapshot: Snapshot): readonly unknown[] {
     snapshot.isSuspended,
     snapshot.isRollback,
     snapshot.upgrade,
-    snapshot.earlierDigests,
     new Set(fieldsOf(snapshot)),
   ];
 }

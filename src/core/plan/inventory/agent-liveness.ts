@@ -68,7 +68,7 @@ function specOf(lease: Observation): JsonObject | undefined {
   return lease.kind === "present" ? objectAt(lease.object, "spec") : undefined;
 }
 
-/** A one-off command leaves a duration of one second, and so did every release of 0.3.0. */
+/** A one-off command leaves a duration of one second. */
 export function wasHeldByCommand(lease: Observation): boolean {
   return numberAt(specOf(lease), "leaseDurationSeconds") === 1;
 }

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { isHookStateIntact } from "../../manifests/hooks/state.ts";
+import { migrateState, STATE_VERSION } from "../../migration/state.ts";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
@@ -30,8 +31,6 @@ import {
 import { areHotfixesIntact } from "./stored-hotfixes.ts";
 import { parseRollback } from "./stored-rollback.ts";
 import { isSameStatusText } from "./stored-status.ts";
-import { NO_UPGRADE } from "./stored-upgrade.ts";
-import { migrateUpgrade } from "./upgrade-migration.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
 export interface StoredState {
@@ -155,9 +154,13 @@ export interface StoredState {
   /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
   /** What an upgrade of the agent holds (`parseUpgrade`). */
-  readonly upgrade: string;
-  /** For a stack with generated fields, the version of its digests (`EarlierDigests`). */
-  readonly digests?: string | undefined;
+  readonly upgrade?: string | undefined;
+  /** The unlisted repositories for which a tenant keeps its credentials (`parseLogins`). */
+  readonly logins?: string | undefined;
+  /** Set if the stack may run a release whose Helm tests have not run. They then wait for its next change. */
+  readonly untested?: string | undefined;
+  /** When the stack's generated values were first planned (`findRenewalTime`). */
+  readonly renewsSinceMs?: string | undefined;
 }
 
 /** The maximum length of the reason for a suspension. */
@@ -186,20 +189,6 @@ const CHILD_KEYS: Codec<ChildRecord | undefined> = {
   },
   write: (child) => (child === undefined ? {} : { [CHILD_SETTINGS_KEY]: child.settings }),
   isSame: dequal,
-};
-
-/** A state from earlier rules is migrated when it is read, before its status is overwritten. */
-const UPGRADE_KEY: Codec<string> = {
-  ...requiredText("upgrade"),
-  read(live) {
-    return migrateUpgrade({
-      upgrade: textOf(live, "upgrade"),
-      revision: textOf(live, "revision"),
-      status: textOf(live, "status.json"),
-      childSettings: textOf(live, CHILD_SETTINGS_KEY),
-      hooks: textOf(live, "hooks"),
-    });
-  },
 };
 
 /** The inventory (`scope`) is not in `data`, but in the annotations of the ApplySet. */
@@ -286,9 +275,12 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     child: { ...CHILD_KEYS, damage: "tolerated" },
     target: { ...optionalText("target"), damage: "tolerated" },
     firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
-    upgrade: { ...UPGRADE_KEY, damage: "tolerated" },
-    // The record is built again, from the revision and the status.
-    digests: { ...optionalText("digests"), damage: "tolerated" },
+    // Without these, what an upgrade holds is applied, and a tenant needs its repositories listed.
+    upgrade: { ...optionalText("upgrade"), damage: "tolerated" },
+    logins: { ...optionalText("logins"), damage: "tolerated" },
+    // A test then runs, or a certificate is renewed later.
+    untested: { ...optionalText("untested"), damage: "tolerated" },
+    renewsSinceMs: { ...optionalText("renewsSinceMs"), damage: "tolerated" },
     // Any text holds the stack until it runs its tip.
     restoredAt: { ...optionalText("restoredAt"), damage: "tolerated" },
     newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
@@ -347,7 +339,6 @@ export const EMPTY_STORED_STATE: StoredState = {
   hooks: "",
   release: "",
   receipts: "",
-  upgrade: NO_UPGRADE,
 };
 
 /** The label on the state ConfigMap that names its stack, for `kubectl get configmap -l`. */
@@ -400,9 +391,8 @@ export function renderStateConfigMap(
 }
 
 function renderData(state: StoredState): JsonObject {
-  return Object.fromEntries(
-    FIELD_NAMES.flatMap((name) => Object.entries(writeField(name, state[name]))),
-  );
+  const entries = FIELD_NAMES.flatMap((name) => Object.entries(writeField(name, state[name])));
+  return { version: String(STATE_VERSION), ...Object.fromEntries(entries) };
 }
 
 function writeField<Name extends Field>(name: Name, value: StoredState[Name]): JsonObject {
@@ -426,9 +416,10 @@ function roomBytesIn(data: JsonObject): number {
   return sizes.reduce((room, size) => room - size, DATA_BYTES_MAX);
 }
 
-/** Parses the state ConfigMap. Before acting on it, check `findDamage` and `hasInventory`. */
+/** Migrates and parses the state ConfigMap. Before acting on it, check `findDamage` and `hasInventory`. */
 export function readStoredState(live: JsonObject): StoredState {
-  const fields = FIELD_NAMES.map((name) => [name, FIELDS[name].read(live)] as const);
+  const migrated = migrateState(live);
+  const fields = FIELD_NAMES.map((name) => [name, FIELDS[name].read(migrated)] as const);
   return {
     ...EMPTY_STORED_STATE,
     ...Object.fromEntries(fields.filter(([, value]) => value !== undefined)),

@@ -5,7 +5,6 @@ import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
 import { isOrdinaryWait, SOME_ORDINARY_WAIT } from "../../rollout/messages/prune.ts";
-import { migrateStatus } from "./status-migration.ts";
 
 /**
  * The size limit for the status. A ConfigMap holds 1 MiB, so this leaves room for the other keys.
@@ -93,5 +92,5 @@ export function readStatus(text: string): StackStatus | undefined {
   if (isDeeperThan(DEPTH_MAX, json)) return undefined;
   const parsed = statusDocumentSchema.safeParse(json);
   const status = parsed.data?.stacks[0];
-  return status && migrateStatus({ ...status, drift: status.drift.map(redactEntry) });
+  return status && { ...status, drift: status.drift.map(redactEntry) };
 }

@@ -260,7 +260,7 @@ export interface Snapshot {
     readonly state: string;
     readonly retry: string | undefined;
     /** The stack has run under an earlier edition of the rules, none of which ran Helm's tests. */
-    readonly isFromEarlierAgent?: boolean;
+    readonly isUntested?: boolean;
   };
   /** Set for a manual Application, unless `sync --prune` is running. */
   readonly awaitsPrune?: boolean;
@@ -336,23 +336,16 @@ export interface Snapshot {
   readonly isManualRollback?: boolean;
   /** The commit that the stack ran when the agent was last upgraded. */
   readonly upgradedAt?: string | undefined;
-  /** Set from an upgrade of the agent until the stack is in sync. See `StoredHold`. */
+  /** Set from an upgrade of the agent until no object differs any more. See `StoredHold`. */
   readonly upgrade?:
     | {
-        readonly isHeld: boolean;
-        readonly pending: ReadonlySet<string>;
-        readonly refused: ReadonlySet<string>;
-        readonly differing: ReadonlySet<string>;
+        readonly holds: (key: ObjectKey) => boolean;
+        /** The manifests that the `differing` objects run. */
+        readonly applied: ReadonlyMap<string, Manifest | "lost">;
         readonly done: ReadonlySet<string>;
-        /** Whether the earlier rules did not run this revision at all. */
-        readonly wasRejected: boolean;
+        readonly isAhead: boolean;
       }
     | undefined;
-  /**
-   * Set while the stack runs what it ran when its digests had no version. `pending` has the objects that were
-   * still to be applied then.
-   */
-  readonly earlierDigests?: { readonly pending: ReadonlySet<string> } | undefined;
   /** The stack's first recorded path and its current one (`describeSourcePath`). */
   readonly sourcePaths?: { readonly first: string; readonly current: string };
   readonly hotfixes?: HotfixView;

@@ -165,8 +165,8 @@ function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartI
 }
 
 /**
- * Whether the marks can stay in memory until the workload or a source changes. An earlier version
- * of Lockstep applied such workloads without marks, and upgrading Lockstep must write nothing.
+ * Whether the marks can stay in memory until the workload or a source changes. Adding them alone
+ * would be a write that nobody has asked for.
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
   return (

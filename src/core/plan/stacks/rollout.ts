@@ -13,11 +13,6 @@ import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { StackWait } from "../model/snapshot.ts";
 
-/** The rollout state of a stored status. Older Lockstep versions store only `inSync`. */
-export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollout"] {
-  return rollout ?? (inSync ? "complete" : undefined);
-}
-
 /** A stack that another stack waits for. */
 export interface Dependency {
   readonly status: StackStatus;
@@ -56,8 +51,8 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   }
   if (status.rollback !== undefined) return wait("RolledBack", "it is rolled back");
   if (status.window !== undefined) return wait(...WINDOW_EXPLANATION);
-  const assessedCommit = status.heldAfterUpgrade === true ? status.tip : status.revision;
-  const rollout = assessedCommit === tip ? rolloutOf(status) : undefined;
+  const assessedCommit = status.revision;
+  const rollout = assessedCommit === tip ? status.rollout : undefined;
   if (rollout === undefined) return wait(...explainNotStarted(dependency));
   if (dependency.sharedInputs !== undefined) return wait(...explainSharedInputs(dependency));
   if (rollout === "complete" || rollout === "pruning") {

@@ -58,8 +58,6 @@ export interface Incident {
   readonly looksCutOff: boolean;
   /** The progress deadline has passed since it began to fail, and since the suspect. */
   readonly isOverdue: boolean;
-  /** An earlier release of the agent began the doubt. An upgrade must not end that with a rollback. */
-  readonly isInherited?: boolean;
   /** Since when a pod of the version before the suspect has been ready. */
   readonly earlierReadySinceMs?: number | undefined;
   /** Whether it has failed again in an attempt that it began well after a time. */
@@ -138,7 +136,7 @@ function withRelease(evidence: string, incident: Incident): string {
  */
 function withoutVictims(incident: Incident): Incident {
   const { bystanders, firstExit, isOverdue, looksCutOff, onsetsMs, previous, wasReady } = incident;
-  if (incident.isInherited || (looksCutOff && !isOverdue)) return incident;
+  if (looksCutOff && !isOverdue) return incident;
   const failedAtMs = wasReady ? Math.min(...onsetsMs) : Date.parse(firstExit?.at ?? "");
   const afterMs = failedAtMs + (looksCutOff ? SKEW_MS : 0);
   const victims = bystanders.filter(
@@ -166,7 +164,7 @@ function earlierVersionIsWell(incident: Incident): Answer | undefined {
   // A further edit of the source in doubt hides the time of the first, and may be the repair.
   const edits = sourceChanges.filter(({ id }) => id === incident.previous?.object);
   const sinceMs = Math.max(earlierReadySinceMs, ...edits.map(({ atMs }) => atMs));
-  if (incident.isInherited || isAnyDown || !hasFailedSince(sinceMs)) return undefined;
+  if (isAnyDown || !hasFailedSince(sinceMs)) return undefined;
   const excuse =
     dependencyFailed(incident) ??
     (edits.length > 0 ? awaitsRecovery : awaitsOutageEnd)(incident) ??

@@ -193,9 +193,9 @@ function describeSymptoms(
 /** A pod shows only the last exit of each container, so the order that was first seen holds. */
 function findFirstExit(
   rollout: RolloutStatus | undefined,
-  { isInherited, onsetsMs, previous, suspect }: Trial,
+  { onsetsMs, previous, suspect }: Trial,
 ): WatchedFault["firstExit"] {
-  if (rollout === undefined || suspect === undefined || isInherited) return undefined;
+  if (rollout === undefined || suspect === undefined) return undefined;
   if (previous?.rollout === suspect.rollout && previous.firstExit !== undefined) {
     return previous.firstExit;
   }

@@ -107,17 +107,15 @@ function precedesRollback(object: ObjectStatus, { start, trigger }: RolloutRecor
 /** Only trouble that begins until `onFailure.within` after a rollout's end concerns it. */
 function concernsRelease(
   object: ObjectStatus,
-  { changedAt, endedAt, hasNewPods, source }: WatchedWorkload,
+  { endedAt, hasNewPods, source }: WatchedWorkload,
   rules: JudgementRules,
 ): boolean {
-  const { crashes, outage } = object;
+  const { outage } = object;
   const isChanged = hasNewPods === true || source !== undefined;
   if (endedAt === undefined) {
     return isChanged || (outage?.symptom ?? "cannot-start") === "cannot-start";
   }
-  // An upgrade of the agent must not fail a rollout for a symptom that the earlier agent ignored.
-  if (!isChanged || ((changedAt ?? source) === undefined && !crashes?.podUid)) return false;
-  return onsetsOf(object).some((atMs) => isWithin(atMs, endedAt, rules));
+  return isChanged && onsetsOf(object).some((atMs) => isWithin(atMs, endedAt, rules));
 }
 
 /** Whether the change of a ConfigMap or Secret is the last one that the running pods can have met. */

@@ -6,7 +6,7 @@ import type { RolloutObservation } from "./observation.ts";
 type Charge = Pick<Incident, "onsetsMs" | "previous" | "suspect">;
 
 /** The question of a suspect's blame, and the deadline by which it is answered or goes to a person. */
-export interface Trial extends Charge, Pick<Incident, "isInherited" | "isOverdue" | "nowMs"> {
+export interface Trial extends Charge, Pick<Incident, "isOverdue" | "nowMs"> {
   readonly dueAtMs: number;
 }
 
@@ -14,25 +14,23 @@ export function openTrial(
   charge: Charge,
   { nowMs, rules }: Pick<RolloutObservation, "nowMs" | "rules">,
 ): Trial {
-  const { onsetsMs, previous, suspect } = charge;
+  const { onsetsMs, suspect } = charge;
   const beganMs = Math.max(Math.min(...onsetsMs), suspect?.changedAtMs ?? 0);
   const dueAtMs = beganMs + rules.progressDeadlineMs;
-  const wasInDoubt = previous?.rollout === suspect?.rollout && previous?.blame !== "commit";
-  const isInherited = suspect !== undefined && wasInDoubt && previous?.dueAt === undefined;
-  return { ...charge, dueAtMs, isInherited, isOverdue: nowMs >= dueAtMs, nowMs };
+  return { ...charge, dueAtMs, isOverdue: nowMs >= dueAtMs, nowMs };
 }
 
 /** Adds the suspect to an answer, and the deadline if that leaves a doubt. */
 export function conclude(
   fault: WatchedFault,
-  { dueAtMs, isInherited, isOverdue, suspect }: Trial,
+  { dueAtMs, isOverdue, suspect }: Trial,
 ): WatchedFault {
   if (suspect === undefined) return fault;
   const named = { ...fault, commit: suspect.commit, rollout: suspect.rollout };
   if (fault.blame === "commit") return named;
   return {
     ...named,
-    ...(!isInherited && { dueAt: preciseTime(dueAtMs) }),
+    dueAt: preciseTime(dueAtMs),
     ...(isOverdue && { needsPerson: true }),
   };
 }

@@ -1,4 +1,3 @@
-import { rolloutOf } from "../../plan/stacks/rollout.ts";
 import type { PromotionStatus, StackStatus } from "../../report/documents/status-document.ts";
 import { isStackOff, withoutReady } from "../../report/documents/status-predicates.ts";
 import { assess, withVerdict } from "../../report/verdict/assessment.ts";
@@ -48,7 +47,7 @@ export function assessPromotionHealth(status: StackStatus): PromotionHealth {
     : undefined;
   const known = (hold ?? fault) === undefined ? "healthy" : "unhealthy";
   return {
-    state: (hold ?? rolloutOf(status)) === undefined ? "unknown" : known,
+    state: (hold ?? status.rollout) === undefined ? "unknown" : known,
     hold,
     check,
     failure: worst?.state === "failed" ? check : stall,

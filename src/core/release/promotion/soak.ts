@@ -62,8 +62,6 @@ export function findSoak(
   if (healthy === undefined) return undefined;
   const newestState = healthy.to === undefined ? "running" : "paused";
   const state = record === records[0] ? newestState : "ended";
-  // An older agent begins a record without ending the period before it.
-  if (state === "ended" && healthy.to === undefined) return undefined;
   return { stack: name, state, interruption, ...boundsOf(healthy, atMs) };
 }
 

@@ -42,9 +42,8 @@ export function findHistoryObstacle(facts: RollbackFacts): string | undefined {
   const together = dependencies.filter((each) =>
     undone.some(({ commit }) => commit === each.commit),
   );
-  // What an earlier release of Lockstep has recorded stops a remediation too, so that an upgrade starts none.
   const migration = [...undone, ...together.filter(({ startedJob }) => startedJob)]
-    .filter(({ migrations }) => isRemediated !== true || migrations === undefined)
+    .filter(({ stopsRemediation }) => isRemediated !== true || stopsRemediation)
     .map(findMigration)
     .find((each) => each !== undefined);
   const repeated =

@@ -21,11 +21,7 @@ export function listAwaitedByHelm(
   const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
   return (watch?.workloads ?? []).flatMap(({ changedAt = start, endedAt, id }) => {
     const [object, rollout] = [objects.find((each) => each.id === id), rollouts.get(id)];
-    // An upgrade of the agent must not end a doubt of the earlier one with a rollback.
-    const isExempt = watch?.faults?.some(
-      (it) => it.id === id && it.blame !== "commit" && !it.dueAt,
-    );
-    if (!object || !rollout || endedAt || isExempt || !isUnready(object, rollout)) return [];
+    if (!object || !rollout || endedAt || !isUnready(object, rollout)) return [];
     const message = object.cause?.message ?? "it is not ready";
     const sinceMs = Math.max(Date.parse(start), Date.parse(changedAt));
     return { id, reason: "UpgradeTimedOut", message, sinceMs };

@@ -124,8 +124,6 @@ export const incidentFields = {
   faults: z.array(faultSchema).exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
-  /** Set while the stack stays at `revision`, because only the upgraded agent resolves its ref to `tip`. */
-  heldAfterUpgrade: z.literal(true).exactOptional(),
   /** The commits that were rolled out from another `source.path`, and that a rollback can still reach. */
   movedCommits: z.array(z.string()).exactOptional(),
   /** Only from `status` and `plan`: set while no rollout may begin, even if no change waits. */

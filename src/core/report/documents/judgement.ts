@@ -80,7 +80,7 @@ const watchedFaultSchema = faultSchema.extend({
   rollout: z.int().exactOptional(),
   /** The part of its down time that was not the commit's fault. */
   excusedMs: z.int().exactOptional(),
-  /** The progress deadline of a doubt. Absent if version 0.5.0 or earlier began that doubt. */
+  /** The progress deadline of a doubt. */
   dueAt: z.string().exactOptional(),
   /** The first exit that was seen in this trouble. `container` is empty if several exited at once. */
   firstExit: z.object({ container: z.string(), at: z.string() }).exactOptional(),
@@ -133,7 +133,7 @@ const watchedWorkloadSchema = z.object({
   rollout: z.int(),
   /** The change replaces its pods. */
   hasNewPods: z.literal(true).exactOptional(),
-  /** When the change was about to be written. Absent if version 0.4.0 or earlier wrote it. */
+  /** When the change was about to be written. */
   changedAt: z.string().exactOptional(),
   /** The containers that it changes, if it leaves others as they are. */
   containers: z.array(z.string()).exactOptional(),

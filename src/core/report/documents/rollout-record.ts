@@ -88,7 +88,7 @@ export const rolloutRecordSchema = z.object({
   interruption: z.string().exactOptional(),
   /** What keeps it failed. Bounded, and only in the two newest rollouts. */
   stalls: z.array(stallSchema).exactOptional(),
-  /** Only in the newest rollout. Absent in one that an earlier release of Lockstep began. */
+  /** Only in the newest rollout. */
   watch: rolloutWatchSchema.exactOptional(),
   /** The ids of the objects and child stacks whose changes the failure held back. Bounded. */
   held: z.array(z.string()).exactOptional(),
@@ -114,11 +114,10 @@ export const rolloutRecordSchema = z.object({
   startedHooks: z.literal(true).exactOptional(),
   /** The id of the first Job that it created or replaced, other than a hook or a harmless one. */
   startedJob: z.string().exactOptional(),
-  /**
-   * The ids of the started hooks and Jobs that may have changed data. Bounded. Absent if none has started, or if
-   * version 0.5.0 or earlier recorded one.
-   */
+  /** The ids of the started hooks and Jobs that may have changed data. Bounded. Absent if none has started. */
   migrations: z.array(z.string()).exactOptional(),
+  /** They stop even the rollback that a HelmRelease's remediation asks for. */
+  stopsRemediation: z.literal(true).exactOptional(),
   /** Once it has succeeded: digests of what its hooks and Jobs do. They reveal no secret. Bounded. */
   tasks: z.array(z.string()).exactOptional(),
   /** A commit trailer let it begin outside a window. */
@@ -139,10 +138,8 @@ export function isUndoneCleared(records: readonly RolloutRecord[]): boolean {
 /** Names a hook or Job that a rollout has started, and whose work may not be reversible. */
 export function findMigration({
   migrations,
-  startedHooks,
-  startedJob,
-}: Pick<RolloutRecord, "migrations" | "startedHooks" | "startedJob">): string | undefined {
-  return migrations === undefined ? (startedJob ?? (startedHooks && "a hook")) : migrations[0];
+}: Pick<RolloutRecord, "migrations">): string | undefined {
+  return migrations?.[0];
 }
 
 const SECRETS_MAX = 20;

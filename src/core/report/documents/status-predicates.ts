@@ -76,8 +76,25 @@ export function isAllHeld({ objects }: StackStatus): boolean {
   return unsettled.length > 0 && unsettled.every(({ blockers }) => blockers.length > 0);
 }
 
-export function hasUpgradeHold({ blockers }: ObjectStatus): boolean {
+export function hasUpgradeHold({
+  blockers,
+}: {
+  readonly blockers: readonly { readonly reason: string }[];
+}): boolean {
   return blockers.some(({ reason }) => reason === "HeldAfterUpgrade");
+}
+
+export function isPruneHeldByUpgrade({ why }: StackStatus["orphans"][number]): boolean {
+  return why?.code === "UpgradeHold";
+}
+
+/** Whether an upgrade of the agent holds an object, a prune or a child of the stack. */
+export function isHeldByUpgrade({ children, objects, orphans }: StackStatus): boolean {
+  return (
+    objects.some(hasUpgradeHold) ||
+    orphans.some(isPruneHeldByUpgrade) ||
+    children?.onHold?.upgrade !== undefined
+  );
 }
 
 /** The ids of the hooks and tests that have failed, and hold the rollout until they are retried. */
@@ -120,4 +137,14 @@ export function listAwaitedDependents({
 /** The first object whose reverts are rate-limited, because another client keeps changing it. */
 export function findContestedId({ fights }: StackStatus): string | undefined {
   return fights.find(({ state }) => state === "contested")?.id;
+}
+
+/** Whether the agent was going to apply the object. */
+export function isAwaitingApply(object: ObjectStatus): boolean {
+  const { phase, blockers, appliedRevision } = object;
+  if (phase === "Done" || phase === "Skipped" || hasUpgradeHold(object)) return false;
+  if (blockers.some(({ reason }) => reason === "OwnedByOther")) return false;
+  const isWaiting = phase === "Pending" || phase === "DelayingChanges";
+  // An object that is only observed may be ready without ever having been applied.
+  return isWaiting || (appliedRevision === "" && phase !== "Stalled");
 }

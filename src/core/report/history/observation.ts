@@ -9,7 +9,7 @@ import { hasClaim } from "../../plan/policy/claimed-data.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isSettled, withoutReady } from "../documents/status-predicates.ts";
+import { hasUpgradeHold, isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
@@ -163,7 +163,7 @@ function startsJob({ ref, step }: ObjectPlan): boolean {
 }
 
 /**
- * The progress of a stack's own objects. Objects in mode `observe` and held prunes may wait
+ * The progress of a stack's own objects. Observed objects, those that an upgrade holds and held prunes may wait
  * indefinitely, so they do not keep a rollout in progress.
  */
 export function assessProgress(
@@ -172,7 +172,11 @@ export function assessProgress(
   blameOf: (object: ObjectStatus) => RolloutBlame = () => "blamed",
 ): RolloutProgress {
   const unsettled = withoutReady(status.objects).filter(
-    (each) => each.mode !== "observe" && !isSettled(each) && blameOf(each) !== "unrelated",
+    (each) =>
+      each.mode !== "observe" &&
+      !hasUpgradeHold(each) &&
+      !isSettled(each) &&
+      blameOf(each) !== "unrelated",
   );
   const { manualRepairs: [repairedId] = [], ...unrepaired } = status;
   const { history } = assess({ ...unrepaired, objects: unsettled });

@@ -4,7 +4,6 @@ import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import type { RollbackStatus } from "../documents/incident-status.ts";
 import {
   changedSecretsField,
-  findMigration,
   isGoodRollout,
   type RolloutRecord,
 } from "../documents/rollout-record.ts";
@@ -154,15 +153,13 @@ export function addChanges(
   return dequal(next, newest) ? records : [next, ...older];
 }
 
-/** A record of an earlier release, which lists none, stays as it is. */
 function mergeMigrations(
   record: RolloutRecord,
   changes: readonly RolloutChanges[],
 ): Pick<RolloutRecord, "migrations"> {
-  const isUnchanged =
-    findMigration(record) !== undefined || changes.every((each) => !each.migrations);
-  if (record.migrations === undefined && isUnchanged) return {};
-  const ids = [record, ...changes].flatMap((each) => each.migrations ?? findMigration(each) ?? []);
+  const lists = [record, ...changes].map(({ migrations }) => migrations);
+  if (lists.every((each) => each === undefined)) return {};
+  const ids = lists.flatMap((each) => each ?? []);
   return { migrations: [...new Set(ids)].slice(0, LISTED_MAX) };
 }
 

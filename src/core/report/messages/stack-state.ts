@@ -1,5 +1,5 @@
 import { joinSentences } from "../../model/base/sentences.ts";
-import { countText, shortCommit } from "../../model/base/text.ts";
+import { countText } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
@@ -12,6 +12,7 @@ import {
   isAllHeld,
   isDeadlocked,
   isOpenDrift,
+  isPruneHeldByUpgrade,
   isSettled,
   isStackOff,
   isTipRejected,
@@ -79,12 +80,13 @@ function explainSevereState(stack: StackStatus, verdict: StackVerdict): string |
 }
 
 function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
-  const { heldAfterUpgrade, objects, tip } = stack;
-  const count = withoutReady(objects).filter(hasUpgradeHold).length;
-  if (heldAfterUpgrade !== true && count === 0) return undefined;
-  const action = heldAfterUpgrade
-    ? `move it to ${shortCommit(tip)}`
-    : `apply ${countText(count, "object")} differently`;
+  const count = withoutReady(stack.objects).filter(hasUpgradeHold).length;
+  const pruneCount = stack.orphans.filter(isPruneHeldByUpgrade).length;
+  if (count + pruneCount === 0) return undefined;
+  const action = [
+    ...(count > 0 ? [`apply ${countText(count, "object")} differently`] : []),
+    ...(pruneCount > 0 ? [`prune ${countText(pruneCount, "object")}`] : []),
+  ].join(" and ");
   return `deferred at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
 }
 

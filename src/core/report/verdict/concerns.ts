@@ -85,7 +85,6 @@ const CONCERNS: Readonly<Partial<Record<Reason, Finder>>> = {
     follow(window?.inheritedFrom, window?.opensAt ? "automatic" : "needs-person"),
   ],
   ObjectsHeldAfterUpgrade: () => [{ need: "left-alone" }],
-  HeldAfterUpgrade: () => [{ need: "left-alone" }],
 };
 
 function wait(stack: string | undefined): Concern {

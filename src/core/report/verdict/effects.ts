@@ -107,14 +107,8 @@ export const EFFECTS = {
   HeldByWindow: { ...HOLD, hold: "window" },
   /** Objects wait for a stack in `dependsOn`, whose change waits for a window. */
   HeldByDependencyWindow: { ...ROLLOUT, group: "on-hold", hold: "window" },
-  /** The rollout stays finished, so that dependent stacks go on. */
-  ObjectsHeldAfterUpgrade: {
-    ...HOLD,
-    hold: "upgrade",
-    history: "in-progress",
-    notifies: "blocked",
-  },
-  HeldAfterUpgrade: { ...HOLD, hold: "upgrade" },
+  /** The rollout stays finished, so that dependent stacks and promotion go on. */
+  ObjectsHeldAfterUpgrade: { ...HOLD, hold: "upgrade", notifies: "blocked" },
   Hotfixed: { ...HOLD, hold: "hotfix", promotion: "hotfix" },
   /** A hold keeps the orphan, as a rollback keeps objects with data. */
   PruneDeferred: { ...HOLD, ...UNPRUNED, notifies: "blocked" },

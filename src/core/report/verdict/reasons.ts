@@ -11,6 +11,7 @@ import type {
 import {
   hasUpgradeHold,
   isOpenDrift,
+  isPruneHeldByUpgrade,
   isSettled,
   isTipRejected,
   withoutReady,
@@ -44,7 +45,6 @@ export function findReasons(status: StackStatus): ReadonlySet<Reason> {
 const HOLDS_THAT_KEEP_ORPHANS: readonly Reason[] = [
   "RolledBack",
   "HeldByDependencyWindow",
-  "HeldAfterUpgrade",
   "ObjectsHeldAfterUpgrade",
 ];
 
@@ -70,7 +70,6 @@ function findStackReasons(status: StackStatus): readonly Reason[] {
     RollbackRequested: rollback !== undefined && revision !== rollback.to,
     RolledBack: rollback !== undefined,
     HeldByWindow: status.window !== undefined,
-    HeldAfterUpgrade: status.heldAfterUpgrade,
     Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
     RepairedByHand: status.manualRepairs !== undefined,
     Removed: status.removed,
@@ -154,6 +153,7 @@ function findChildReasons({ children }: StackStatus): readonly Reason[] {
 function reasonOfOrphan(orphan: OrphanStatus, status: StackStatus, keepsOrphans: boolean): Reason {
   if (orphan.action === "prune") return "Pruning";
   if (orphan.endsByItself === true) return "PruneWaiting";
+  if (isPruneHeldByUpgrade(orphan)) return "ObjectsHeldAfterUpgrade";
   if (keepsOrphans || isHotfixed(orphan.id, status)) return "PruneDeferred";
   return (status.otherAgent ?? status.suspendedInGit) === undefined ? "PruneHeld" : "PruneObserved";
 }

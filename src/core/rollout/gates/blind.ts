@@ -87,7 +87,7 @@ function explainMissingVersion(
   ];
   const names = unversioned.map(({ name }) => name).join(" nor ");
   const cause = unversioned.length > 1 ? `neither ${names} has a` : `${names} has no`;
-  const isHeld = isRange || (dependent !== undefined && !dependent.isExtended);
+  const isHeld = isRange || dependent !== undefined;
   const effect = isHeld
     ? HELD
     : `${bodies.isSameStack ? ORDERED : ORDERED_ACROSS_STACKS}, ${NO_SKEW_CHECK}`;

@@ -23,7 +23,6 @@ import {
 import { assessPresence } from "./rolled-out.ts";
 import {
   appliedVersionOf,
-  isExemptFromComparison,
   knownVersions,
   maxVersionOf,
   type VersionBound,
@@ -50,7 +49,6 @@ export function checkDowngradeRule(
   if (maxVersion.kind === "absent" || !mayGoBelowLowestVersion(write, edge, newVersion, paths)) {
     return OPEN;
   }
-  if (isExemptFromComparison(edge, { dependent: endpoint, target: write.self }, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(resolvedEdge, assessPresence(endpoint), versionString);
   }

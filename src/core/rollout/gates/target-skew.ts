@@ -27,7 +27,6 @@ import {
   appliedVersionOf,
   desiredVersionOf,
   highestCertainVersion,
-  isExemptFromComparison,
   knownVersions,
   minVersionOf,
 } from "./version-bounds.ts";
@@ -53,10 +52,7 @@ export function checkUpgradeAndRolloutRules(
 ): GateResult {
   const { edge, endpoint } = resolvedEdge;
   const isChange = write.kind === "change";
-  const isExempt =
-    edge.externalKind === "" &&
-    isExemptFromComparison(edge, { dependent: write.self, target: endpoint }, paths);
-  const newVersion = isExempt ? undefined : parseVersion(declaredVersion(write.body, paths));
+  const newVersion = parseVersion(declaredVersion(write.body, paths));
   const direction = findDirection(write, newVersion, edge.compare, paths);
   const error = isChange ? findBlockingError(resolvedEdge, direction, paths) : undefined;
   if (error !== undefined) return rejectedGate(resolvedEdge, error);

@@ -1,10 +1,8 @@
 import type { EdgeEndpoint } from "../edge-endpoint.ts";
 import { declaredVersion, type VersionPaths } from "../graph/declared-version.ts";
-import type { Edge } from "../graph/model/edge.ts";
 import { assessHealth } from "../health/health.ts";
 import { readVersions, type VersionOptions, type VersionStatus } from "../versions/running.ts";
 import {
-  compareVersions,
   highestOf,
   isSameVersion,
   lowestOf,
@@ -144,25 +142,6 @@ export function appliedVersionOf(
 ): Version | undefined {
   const body = typeof applied === "object" ? applied : rollout?.object;
   return parseVersion(body && declaredVersion(body, paths));
-}
-
-/**
- * Whether a `lockstep` gate leaves a zero-padded or four-part version uncompared: if the target has
- * no version, or the two have been out of order all along. Lockstep 0.5.0 did not compare such
- * versions and so deployed these pairs, which must not be held for ever now.
- */
-export function isExemptFromComparison(
-  { compare }: Pick<Edge, "compare">,
-  ends: Record<"dependent" | "target", EdgeEndpoint>,
-  paths: VersionPaths,
-): boolean {
-  const { dependent, target } = ends;
-  const applied = appliedVersionOf(dependent, paths);
-  const version = applied ?? parseVersion(desiredVersionOf(dependent, paths));
-  if (version?.isExtended !== true || target.rollout === undefined) return false;
-  return [appliedVersionOf(target, paths), parseVersion(desiredVersionOf(target, paths))].every(
-    (each) => each === undefined || (applied && compareVersions(applied, each, compare) > 0),
-  );
 }
 
 /** The version of a write that this pass has already planned, if there is one. */

@@ -10,14 +10,7 @@ import { isVersionInPods, type VersionPaths, versionRuleOf } from "../graph/decl
 import { OWNED_KINDS, OwnerIndex } from "./owner-index.ts";
 
 const STORAGE_CLASS = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
-/** Optional, because the roles of earlier releases do not let the agent watch Jobs. */
-const JOBS = {
-  apiVersion: "batch/v1",
-  kind: "Job",
-  name: "",
-  isOptional: true,
-  isDenialSilent: true,
-};
+const JOBS = { apiVersion: "batch/v1", kind: "Job", name: "" };
 
 /** Other objects that are needed to assess one object. */
 export interface RelatedReads {

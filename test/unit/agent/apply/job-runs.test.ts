@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { EDITION } from "../../../../src/core/plan/inventory/stored-upgrade.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -131,7 +130,7 @@ test("an expired Job that an earlier version kept stays until the next commit", 
   const agent = await run(job("1", 60), { prune: { enabled: false } });
   await agent.finish();
   await agent.push({ [FILE]: null });
-  await stopEarlierVersion(agent, EDITION - 1);
+  await stopEarlierVersion(agent);
   await agent.clock.advance(120_000);
   await agent.restart();
   await agent.clock.advance(600_000);

@@ -105,7 +105,7 @@ test.each([
 async function runUpgraded() {
   const files = { ...IN_FOLDER, "apps/blog/own.yaml": configMapText("own", "1") };
   const agent = await runParent(files, naming("blog"));
-  await stopEarlierVersion(agent, 5);
+  await stopEarlierVersion(agent);
   agent.cluster.requests.length = 0;
   agent.declare({ prod: { ...agent.prod, children: CHILDREN } });
   await agent.clock.advance(10_000);

@@ -9,7 +9,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { FakeNode, tagOf } from "../../../support/agent/fake-node.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { heldIn, upgradeFromPrevious } from "../../../support/agent/upgrades.ts";
+import { heldIn, upgrade } from "../../../support/agent/upgrades.ts";
 import { workload } from "../../../support/agent/workload-parent.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
@@ -222,7 +222,7 @@ test("turning tests on runs them and no other hook, and turning them off removes
 test("roles from before an upgrade that lack a test's kind only cause a warning", async () => {
   const agent = await runRelease({}, TESTS.slice(0, 1));
   agent.cluster.unlistableKinds.add("Job.batch");
-  await upgradeFromPrevious(agent, releaseAt("a", TESTED));
+  await upgrade(agent, releaseAt("a", TESTED));
   expect(agent.statusOf(CHILD)).toMatchObject({ inSync: true, rollout: "complete" });
   expect(JSON.stringify(agent.statusOf(CHILD)?.lints)).toContain("Job.batch cannot be listed");
   agent.cluster.onRequest = (line) => {
@@ -240,7 +240,7 @@ test.each([[TESTS], [[...TESTS, POST_UPGRADE]]])(
   async (hooks) => {
     const agent = await runRelease({}, hooks);
     const { records } = agent.stackOf(CHILD).rollouts;
-    const writes = await upgradeFromPrevious(agent, releaseAt("a", TESTED));
+    const writes = await upgrade(agent, releaseAt("a", TESTED));
     await agent.push({ "README.md": "unrelated" });
     await agent.restart();
     expect([writes, heldIn(agent, CHILD), agent.statusOf(CHILD)?.inSync]).toEqual([[], [], true]);

@@ -5,7 +5,7 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { upgradeFromPrevious } from "../../../support/agent/upgrades.ts";
+import { upgrade } from "../../../support/agent/upgrades.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
@@ -44,7 +44,7 @@ const PAUSES: Record<string, (agent: Agent) => Promise<unknown>> = {
     await agent.push(file("changed", "bad"));
     requestRollback(agent.cluster, "prod", agent.clock.now());
   },
-  upgrade: async (agent) => upgradeFromPrevious(agent, file("changed", "read differently")),
+  upgrade: async (agent) => upgrade(agent, file("changed", "read differently")),
 };
 
 // This is the table in docs/concepts/modes.md. A commit ends a rollback and an upgrade hold.

@@ -44,7 +44,7 @@ async function runEarlierVersion(bases: string, files = {}) {
     return [kustomize, ...PLAIN_RENDERERS];
   };
   const agent = await runParent({ ...tenant("cart", bases), ...files }, {}, manager);
-  await stopEarlierVersion(agent, 5);
+  await stopEarlierVersion(agent);
   server.isLimited = true;
   return {
     ...agent,

@@ -16,6 +16,7 @@ import {
   prepareUpgrade,
   start,
   stopEarlierVersion,
+  sync,
   upgrade,
 } from "../../../support/agent/upgrades.ts";
 import { deployment } from "../../../support/manifests/kube-manifests.ts";
@@ -74,21 +75,79 @@ describe("a Kustomization that the new rules render differently", () => {
     ["a changed value", DIFFERENCE, "ConfigMap/shop/a"],
     ["a new object", { "web/c.yaml": configMapText("c", "1") }, "ConfigMap/shop/c"],
     ["a dropped object", { "web/a.yaml": null }, "ConfigMap/shop/a"],
-  ])("holds and names %s until the stack changes in Git", async (_, reading, id) => {
-    const agent = await runFlux();
-    const writes = await upgrade(agent, reading);
-    await agent.push({
-      "README.md": "unrelated",
-      "web/b.yaml": `# A comment\n${configMapText("b", "1")}`,
-    });
-    await agent.restart();
-    expect(writes).toEqual([]);
-    expect(heldIn(agent, "web")).toEqual([id]);
-    expect(agent.statusOf("web")).toMatchObject({ inSync: false, drift: [] });
+  ])(
+    "holds and names %s, through a commit to another object, until a sync",
+    async (_, reading, id) => {
+      const agent = await runFlux();
+      const writes = await upgrade(agent, reading);
+      await agent.push({
+        "README.md": "unrelated",
+        "web/b.yaml": `# A comment\n${configMapText("b", "1")}`,
+      });
+      await agent.restart();
+      expect(writes).toEqual([]);
+      expect(heldIn(agent, "web")).toEqual([id]);
+      expect(agent.statusOf("web")).toMatchObject({ inSync: false, drift: [] });
 
+      const commit = await agent.push({ "web/b.yaml": configMapText("b", "2") });
+      await agent.restart();
+      expect([writes, heldIn(agent, "web")]).toEqual([["apply ConfigMap/shop/b"], [id]]);
+      expect(agent.statusOf("web").rollout).toBe("complete");
+      expect(agent.stackOf("web").state.rollouts[0]).toMatchObject({
+        commit,
+        outcome: "succeeded",
+      });
+
+      await sync(agent, "prod");
+      expect(writes.slice(1).map((line) => line.split(" ")[1])).toEqual([id]);
+      expect(agent.statusOf("web")).toMatchObject({ inSync: true, drift: [] });
+    },
+  );
+
+  test.each([
+    ["changes", configMapText("a", "newer"), "newer"],
+    ["removes", null, undefined],
+  ])("releases an object when a commit %s it", async (_, text, value) => {
+    const agent = await runFlux();
+    await upgrade(agent, { ...DIFFERENCE, "web/c.yaml": configMapText("c", "1") });
+    await agent.push({ "web/a.yaml": text });
+    expect([live(agent, "a")?.data.x, heldIn(agent, "web")]).toEqual([value, ["ConfigMap/shop/c"]]);
+  });
+
+  test("creates a held object once a changed one waits for it", async () => {
+    const agent = await runFlux({ "web/job.yaml": job("seed") });
+    await finishJobs(agent);
+    await upgrade(agent, { ...DIFFERENCE, "web/c.yaml": configMapText("c", "1") });
+    const after = { "lockstep.dev/after": "ConfigMap/shop/a, ConfigMap/shop/c" };
+    await agent.push({ "web/next.yaml": job("next", after) });
+    expect(agent.has("Job.batch/shop/next")).toBe(true);
+    expect(heldIn(agent, "web")).toEqual(["ConfigMap/shop/a"]);
+  });
+
+  test("prunes what a commit removes, beside a held prune", async () => {
+    const agent = await runFlux({ "web/c.yaml": configMapText("c", "1") });
+    const writes = await upgrade(agent, { "web/a.yaml": null });
+    await agent.push({ "web/c.yaml": null });
+    expect(writes).toEqual(["delete ConfigMap/shop/c"]);
+  });
+
+  test("rolls back a later commit, and nothing else", async () => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE);
     await agent.push({ "web/b.yaml": configMapText("b", "2") });
-    expect(writes.map((line) => line.split(" ")[1])).toContain(id);
-    expect(agent.statusOf("web")).toMatchObject({ inSync: true, drift: [] });
+    requestRollback(agent.cluster, "web", agent.clock.now());
+    await agent.clock.advance(10_000);
+    expect(["a", "b"].map((name) => live(agent, name).data.x)).toEqual(["old", "1"]);
+  });
+
+  test("reverts an edit of a held object to its stored revision, also after a commit and a restart", async () => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE);
+    await agent.push({ "web/b.yaml": configMapText("b", "2") });
+    await agent.restart();
+    agent.cluster.put(editObject(live(agent, "a"), "kubectl-edit", { data: { x: "edited" } }));
+    await agent.clock.advance(10_000);
+    expect([live(agent, "a").data.x, heldIn(agent, "web")]).toEqual(["old", ["ConfigMap/shop/a"]]);
   });
 
   test("gives the planner the same hold in each pass, so that it need not plan everything again", async () => {
@@ -97,7 +156,7 @@ describe("a Kustomization that the new rules render differently", () => {
     const { source } = agent.stackOf("web");
     const hold = source.pins.upgradeHold.forPlanner.upgrade;
     await source.activate();
-    expect(hold.isHeld).toBe(true);
+    expect(hold.holds("ConfigMap/shop/a")).toBe(true);
     expect(source.pins.upgradeHold.forPlanner.upgrade).toBe(hold);
   });
 
@@ -117,25 +176,25 @@ describe("a Kustomization that the new rules render differently", () => {
     expect(agent.has("ConfigMap/shop/b")).toBe(true);
   });
 
+  const NEW_VARIABLE = {
+    "clusters/prod/web.yaml": JSON.stringify(
+      kustomization("web", { postBuild: { substitute: { V: "v", W: "2" } } }),
+    ),
+  };
+
   test.each([
-    ["its files", { "web/b.yaml": configMapText("b", "2") }, "new"],
-    [
-      "its declaration",
-      { "clusters/prod/web.yaml": JSON.stringify(kustomization("web", { timeout: "3m" })) },
-      "new",
-    ],
-    ["another stack", { "clusters/prod/agent.yaml": configMapText("agent", "2") }, "old"],
-  ])("after a commit to %s during the upgrade", async (_, meanwhile, value) => {
-    const agent = await runFlux();
-    await upgrade(agent, DIFFERENCE, meanwhile);
-    expect(live(agent, "a").data.x).toBe(value);
+    ["its files", { "web/b.yaml": configMapText("b", "b2") }, "b2"],
+    ["its declaration", NEW_VARIABLE, "b2"],
+    ["another stack", { "clusters/prod/agent.yaml": configMapText("agent", "2") }, "b1"],
+  ])("applies only what a commit to %s changes during the upgrade", async (_, meanwhile, value) => {
+    const agent = await runFlux({ ...WITH_VARIABLE, "web/b.yaml": configMapText("b", "b${W:=1}") });
+    await upgrade(agent, VARIABLE_DIFFERENCE, meanwhile);
+    expect(["a", "b"].map((name) => live(agent, name).data.x)).toEqual(["old-v", value]);
   });
 
   test("sees a declaration that changed during the upgrade, once Git can be read", async () => {
-    const agent = await runFlux();
-    const earlier = await prepareUpgrade(agent, DIFFERENCE, {
-      "clusters/prod/web.yaml": JSON.stringify(kustomization("web", { timeout: "3m" })),
-    });
+    const agent = await runFlux({ ...WITH_VARIABLE, "web/b.yaml": configMapText("b", "b${W:=1}") });
+    const earlier = await prepareUpgrade(agent, {}, NEW_VARIABLE);
     let failures = 1;
     agent.repository("prod").onRequest = (line) => {
       if (line !== `tree ${earlier.slice(0, 7)}` || failures === 0) return;
@@ -144,7 +203,7 @@ describe("a Kustomization that the new rules render differently", () => {
     };
     await start(agent);
     await agent.restart();
-    expect([failures, live(agent, "a").data.x]).toEqual([0, "new"]);
+    expect([failures, live(agent, "b").data.x]).toEqual([0, "b2"]);
   });
 
   test("no longer needs the commit of the upgrade once each child has compared its declaration", async () => {
@@ -201,15 +260,15 @@ describe("a Kustomization that the new rules render differently", () => {
   });
 
   test.each([
-    ["no change", {}, "old"],
-    ["a change", { "web/b.yaml": configMapText("b", "2") }, "new"],
+    ["no change", {}, "1"],
+    ["a change", { "web/b.yaml": configMapText("b", "2") }, "2"],
   ])("when a stack is resumed for which Git has %s", async (_, change, value) => {
     const agent = await runFlux();
     await agent.editState("web", { suspendedSince: "2026-01-01T00:00:00Z" });
     await agent.push(change);
     expect(await upgrade(agent, DIFFERENCE)).toEqual([]);
     await agent.editState("web", { suspendedSince: "" });
-    expect(live(agent, "a").data.x).toBe(value);
+    expect(["a", "b"].map((name) => live(agent, name).data.x)).toEqual(["old", value]);
   });
 
   test("does not create a Job that was a hook, and was deleted by its policy", async () => {
@@ -362,33 +421,20 @@ describe("a ref that resolves to another commit after the upgrade", () => {
     "apps/new/c.yaml": configMapText("c", "1"),
   };
 
-  async function upgradeWithRef(ref) {
+  async function upgradeWithRef(ref, version) {
     const source = { url: "https://git.example/team/prod", path: "clusters/prod", ...ref };
     const agent = await runParent(FILES, { source });
     agent.cluster.namespaces.add("new");
-    return { agent, writes: await upgrade(agent, {}, OTHER) };
+    return { agent, writes: await upgrade(agent, {}, OTHER, version) };
   }
 
-  test("a version range stays, with its children, until it moves again", async () => {
-    const { agent, writes } = await upgradeWithRef({ semver: ">=1.0.0-0" });
+  test("a version range of 0.2.0 stays, with its children, until a sync", async () => {
+    const { agent, writes } = await upgradeWithRef({ semver: ">=1.0.0-0" }, 3);
     await agent.restart();
     expect(writes).toEqual([]);
-    const status = agent.statusOf("prod");
-    expect(status).toMatchObject({
-      inSync: false,
-      heldAfterUpgrade: true,
-      revision: agent.firstCommit,
-    });
-    expect(describeState(status).text).toContain(
-      explainUpgradeHold(`move it to ${status.tip.slice(0, 7)}`),
-    );
-    agent.cluster.put(editObject(live(agent, "a"), "kubectl-edit", { data: { x: "edited" } }));
-    await agent.clock.advance(10_000);
-    expect(live(agent, "a").data.x).toBe("1");
-
-    await agent.push({ "apps/new/c.yaml": configMapText("c", "2") });
-    expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "2"]);
-    expect(agent.statusOf("prod").heldAfterUpgrade).toBeUndefined();
+    expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/a"]);
+    await sync(agent, "prod");
+    expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "1"]);
   });
 
   test("a version range moves to the commit that the earlier version had chosen", async () => {
@@ -400,7 +446,12 @@ describe("a ref that resolves to another commit after the upgrade", () => {
 
   test("a version range does not end a rollback", async () => {
     const agent = await rollBackRange();
-    const writes = await upgrade(agent, {}, { "clusters/prod/a.yaml": configMapText("a", "rc") });
+    const writes = await upgrade(
+      agent,
+      {},
+      { "clusters/prod/a.yaml": configMapText("a", "rc") },
+      3,
+    );
     await agent.restart();
     expect([writes, agent.statusOf("prod").rollback?.reason]).toEqual([[], "INC-1"]);
     await agent.push({ "clusters/prod/a.yaml": configMapText("a", "fixed") });
@@ -408,7 +459,7 @@ describe("a ref that resolves to another commit after the upgrade", () => {
   });
 
   test("a branch is followed", async () => {
-    const { agent } = await upgradeWithRef({ branch: "main" });
+    const { agent } = await upgradeWithRef({ branch: "main" }, 7);
     expect([live(agent, "a").data.x, live(agent, "c", "new").data.x]).toEqual(["2", "1"]);
   });
 });
@@ -420,6 +471,6 @@ test("a ConfigMap with Flux's label, which the earlier rules left out, is held i
   const agent = await runParent(files, { children: { from: ["flux"] } });
   expect(await upgrade(agent, { "clusters/prod/help.yaml": help })).toEqual([]);
   expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/help"]);
-  await agent.push({ "clusters/prod/map.yaml": configMapText("map", "2") });
+  await sync(agent, "prod");
   expect(live(agent, "help")).toBeDefined();
 });

@@ -216,7 +216,7 @@ test.each([
   };
   await agent.push(change);
   expect(agent.has(GONE)).toBe(true);
-  await stopEarlierVersion(agent, 4);
+  await stopEarlierVersion(agent, 6);
   source.onRequest = () => undefined;
   await start(agent);
   await agent.clock.advance(60_000);

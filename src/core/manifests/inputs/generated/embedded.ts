@@ -52,10 +52,6 @@ export function findEmbedded(text: string, pattern: RegExp): readonly Embedded[]
   return matches;
 }
 
-export function containsPemOrHash(text: string): boolean {
-  return [PEM, BCRYPT_HASH].some((pattern) => findEmbedded(text, pattern).length > 0);
-}
-
 /** Replaces the matches of `pattern`, in order, with `values`. */
 export function fillEmbedded(text: string, pattern: RegExp, values: readonly string[]): string {
   const remaining = [...values];

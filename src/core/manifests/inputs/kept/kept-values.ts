@@ -13,7 +13,6 @@ import {
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import type { Warning } from "../../manifest.ts";
-import { containsPemOrHash } from "../generated/embedded.ts";
 import { encodeValue, fieldIdOf, findLiveValue, setField } from "../generated/generated-fields.ts";
 import { keepCertificates } from "./certificates.ts";
 import {
@@ -87,11 +86,7 @@ export async function chooseGeneratedValues(
   const { texts: withCertificates, renewAtMs } = keepCertificates(checked, context);
   const hashed = await keepHashes(withCertificates, listKeptValues(withCertificates), context);
   const texts = [
-    ...hashed.texts.map((text, index) =>
-      edited[index] !== read[index] && wasKnownCopy(text)
-        ? text
-        : keepStale(text, context.writerOf),
-    ),
+    ...hashed.texts,
     ...holdLostValues(all.filter(({ field }) => field.pinned === undefined)),
   ];
   const textsByObject = Map.groupBy(texts, ({ object }) => object);
@@ -104,7 +99,7 @@ export async function chooseGeneratedValues(
     objects: new Map(results),
     held: new Map([...problems].map(([key, each]) => [key, each.map(({ problem }) => problem)])),
     warnings: [
-      ...texts.filter((each) => each.isStale ?? each.isUnverified).map(warnOfStaleField),
+      ...texts.filter((each) => each.isUnverified).map(warnOfStaleField),
       ...texts.flatMap(warnOfExpiry),
     ],
     renewAtMs,
@@ -124,29 +119,9 @@ function keepUnreadable(text: GeneratedText, writerOf: WriterOf): GeneratedText 
   return isOwn ? { ...withValues(text, []), holes: [], text: text.text } : text;
 }
 
-/** Earlier versions updated a rotated password where it follows a key in a Secret, so that is not stale there. */
-function wasKnownCopy({ object, pattern }: GeneratedText): boolean {
-  const gaps = pattern.fixed.slice(0, -1);
-  return (
-    object.manifest.id.kind === "Secret" && gaps.every((gap) => /(?:^|[:=> ]["']?)$/.test(gap))
-  );
-}
-
-/** An upgrade of the agent changes and holds nothing, so text that an earlier version left stale stays for now. */
-function keepStale(generated: GeneratedText, writerOf: WriterOf): GeneratedText {
-  const { holdReason, live, object, rendered, text } = generated;
-  const isSharedHash = holdReason === "shared-hash" || holdReason === "new-shared-hash";
-  if (!object.isUnchangedSinceUpgrade || live === undefined || isSharedHash) return generated;
-  const isStale = containsPemOrHash(rendered)
-    ? holdReason === "mixed-text" || holdReason === "changed-input"
-    : holdReason !== undefined || (text !== live && writerOf(generated) !== "other");
-  return isStale ? { ...generated, text: live, holdReason: undefined, isStale } : generated;
-}
-
-function warnOfStaleField({ object: { manifest }, path, isStale }: GeneratedText): Warning {
-  const what = isStale
-    ? "is stale: the text around its generated value differs from Git. It is corrected or held at the stack's next change"
-    : "may be stale: another tool made it, and no Helm record shows from which values. Check it, and set the live field if it is wrong";
+function warnOfStaleField({ object: { manifest }, path }: GeneratedText): Warning {
+  const what =
+    "may be stale: another tool made it, and no Helm record shows from which values. Check it, and set the live field if it is wrong";
   return {
     where: manifest.location.file,
     what: `${objectKey(manifest.id)}: ${pathText(path)} ${what}`,

@@ -114,9 +114,7 @@ function chooseValues(field: GeneratedText): GeneratedText {
 function keepWithoutPattern(field: GeneratedText, live: string): GeneratedText {
   const { livePinned, object } = field;
   const isUsable =
-    object.applied === object.manifest ||
-    object.isUnchangedSinceUpgrade ||
-    (typeof livePinned === "object" && isRandom(livePinned));
+    object.applied === object.manifest || (typeof livePinned === "object" && isRandom(livePinned));
   return isUsable ? withValues(field, [live]) : withHold(field, "mixed-text");
 }
 

@@ -31,8 +31,6 @@ export interface RenderedObject {
   readonly applied: Manifest | "none" | "unknown";
   /** The second copy of its generated values, by `fieldIdOf`. */
   readonly kept: ReadonlyMap<string, KeptField>;
-  /** Whether an earlier version of Lockstep applied it, and the stack has not changed since. */
-  readonly isUnchangedSinceUpgrade: boolean;
   readonly isRollback?: boolean | undefined;
   /** A workload or claim that has used its values, or may have, although the stack remembers no apply. */
   readonly earlierUser?: { readonly key: string; readonly isCertain: boolean };
@@ -99,8 +97,6 @@ export interface GeneratedText extends ObjectText {
   readonly holes: readonly FilledHole[];
   readonly text: string;
   readonly holdReason?: HoldReason | undefined;
-  /** The live text does not follow Git, and stays until the stack changes. */
-  readonly isStale?: true;
   /** Another tool wrote the live text, from values that are not known. */
   readonly isUnverified?: true;
   /** It belongs to a chain of certificates that is being renewed. */

@@ -15,11 +15,11 @@ export function findSecondCopy({
 
 /** The text to apply or, if that is unknown, the live one. A damaged live text does not replace an intact copy. */
 export function toSecondCopy(generated: GeneratedText): KeptField | undefined {
-  const { field, holdReason: heldFor, isStale, live, livePinned, object, text } = generated;
+  const { field, holdReason: heldFor, live, livePinned, object, text } = generated;
   const before = findSecondCopy(generated);
   if (object.access === "unknown") return before;
   const { earlier = [] } = before ?? {};
-  if (heldFor === undefined && !isStale && field.pinned) {
+  if (heldFor === undefined && field.pinned) {
     const replaced =
       before && !isJsonEqual(before.pinned, field.pinned)
         ? [{ text: before.text, pinned: before.pinned }]

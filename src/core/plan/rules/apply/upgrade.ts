@@ -29,12 +29,12 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
 function checkCreate(item: ObjectState, { upgrade }: Snapshot): ApplyCheck {
   const wasDone = upgrade?.done.has(item.key) === true;
   // A deleted object is restored even if only the new rules can render it.
-  const isReinstalled = item.hook?.isInstall === true && upgrade?.wasRejected !== true;
+  const isReinstalled = item.hook?.isInstall === true && upgrade?.isAhead !== true;
   const isRestored = item.lastApplied.kind !== "none" || isReinstalled;
   return isRestored && !wasDone ? PASS : blockWith([upgradeBlocker(item, "create it")], "event");
 }
 
 /** @param action What the new rules would do: "change it". */
 export function upgradeBlocker(item: ObjectState, action: string): Blocker {
-  return selfBlocker(item, { reason: "HeldAfterUpgrade", want: "a change in Git", have: action });
+  return selfBlocker(item, { reason: "HeldAfterUpgrade", want: "a sync", have: action });
 }

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
+import { findUnfinishedWork } from "../../../../../src/core/migration/unfinished-work.ts";
 import {
   readStatus,
   renderStatusText,
 } from "../../../../../src/core/plan/inventory/stored-status.ts";
-import { findUnfinishedWork } from "../../../../../src/core/plan/inventory/unfinished-work.ts";
 import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 const OLD = "ConfigMap/shop/old";

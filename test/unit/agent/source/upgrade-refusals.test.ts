@@ -1,5 +1,4 @@
 import { describe, expect, test } from "vitest";
-import { EDITION } from "../../../../src/core/plan/inventory/stored-upgrade.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -15,8 +14,8 @@ import {
   heldIn,
   start,
   stopEarlierVersion,
+  sync,
   upgrade,
-  upgradeFromPrevious,
 } from "../../../support/agent/upgrades.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
@@ -40,46 +39,46 @@ function child(name, spec = {}) {
 }
 
 describe("a plain top-level stack", () => {
-  test.each([
-    ["a skipped release", upgrade],
-    ["the previous release", upgradeFromPrevious],
-  ])("keeps a change and a prune held after %s, and through the next upgrade", async (_, first) => {
+  test("keeps a change and a prune held through the next upgrade", async () => {
     const agent = await runParent(FILES, PLAIN);
-    expect(await first(agent, { [A]: configMapText("a", "new"), [B]: null })).toEqual([]);
-    await stopEarlierVersion(agent, EDITION - 1);
+    expect(await upgrade(agent, { [A]: configMapText("a", "new"), [B]: null })).toEqual([]);
+    await stopEarlierVersion(agent);
     expect(await start(agent)).toEqual([]);
     expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/a", "ConfigMap/shop/b"]);
-    await agent.push(CHANGE);
-    expect(valuesOf(agent, "a", "b", "c")).toEqual(["new", undefined, "2"]);
+    await sync(agent, "prod");
+    expect(valuesOf(agent, "a", "b", "c")).toEqual(["new", undefined, "1"]);
   });
 
   test("stays at its commit through the next upgrade, if its range resolves differently", async () => {
     const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
     const agent = await runParent(FILES, { ...PLAIN, source });
-    await upgrade(agent, {}, CHANGE);
-    await stopEarlierVersion(agent, EDITION - 1);
+    await upgrade(agent, {}, CHANGE, 3);
+    await stopEarlierVersion(agent);
     expect(await start(agent)).toEqual([]);
-    expect(agent.statusOf("prod").heldAfterUpgrade).toBe(true);
+    expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/c"]);
   });
 
-  test("follows a new tag, if the new edition reads ranges as before", async () => {
+  test("follows a new tag", async () => {
     const source = { url: "https://git.example/team/prod", path: "clusters/prod", semver: "*" };
     const agent = await runParent(FILES, { ...PLAIN, source });
-    await upgradeFromPrevious(agent, {}, CHANGE);
+    await upgrade(agent, {}, CHANGE);
     expect(valuesOf(agent, "c")).toEqual(["2"]);
   });
 
-  test("applies a variable that a user changes together with the upgrade", async () => {
+  test("holds a variable that changes together with the upgrade, until it changes again", async () => {
     const files = { [A]: configMapText("a", "is-${V}") };
     const agent = await runParent(files, { ...PLAIN, substitute: { vars: { V: "old" } } });
-    await stopEarlierVersion(agent, EDITION - 1);
+    await stopEarlierVersion(agent);
     await start(agent, { substitute: { vars: { V: "new" } } });
-    expect(valuesOf(agent, "a")).toEqual(["is-new"]);
+    expect(valuesOf(agent, "a")).toEqual(["is-old"]);
+    await agent.uninstall();
+    await start(agent, { substitute: { vars: { V: "newer" } } });
+    expect(valuesOf(agent, "a")).toEqual(["is-newer"]);
   });
 
   test("does not take a field that only the new render has for drift", async () => {
     const agent = await runParent(FILES, PLAIN);
-    await stopEarlierVersion(agent, EDITION - 1);
+    await stopEarlierVersion(agent);
     // The same commit now reads as another, and the stored revision still shows what was applied.
     const source = agent.repository("prod");
     const added = {
@@ -93,13 +92,13 @@ describe("a plain top-level stack", () => {
     await agent.uninstall();
     expect([writes, await start(agent)]).toEqual([[], []]);
     expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/a"]);
-    await agent.push({ ...CHANGE, [A]: JSON.stringify(added) });
+    await sync(agent, "prod");
     expect(agent.cluster.objects.get(keyFrom("ConfigMap/shop/a")).data).toEqual(added.data);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
   });
 });
 
-test("Helm values that are now read without a final line break wait for the stack's next change", async () => {
+test("Helm values that are now read without a final line break are held", async () => {
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   // The earlier rules read the second text as the first.
@@ -107,7 +106,7 @@ test("Helm values that are now read without a final line break wait for the stac
   const release = helmRelease("db", { valuesFrom: [{ kind: "Secret", name: "db" }] });
   const agent = await runParent({ ...FLUX_SOURCES, [A]: release }, FLUX_PARENT, manager);
   const before = valuesOf(agent, "db");
-  await stopEarlierVersion(agent, 4);
+  await stopEarlierVersion(agent, 6);
   manager.cluster.put(dataObject("Secret", "db", { "values.yaml": "x: |\n  pw" }));
   expect(await start(agent)).toEqual([]);
   expect(heldIn(agent, "shop-db-helm")).toEqual(["ConfigMap/shop/db"]);
@@ -122,18 +121,18 @@ test("a tenant keeps the value of a variable that it no longer inherits from a S
   const files = { ...child("web", spec), "web/w.yaml": configMapText("w", "${V:=default}") };
   // The earlier rules passed the parent's Secret on, as if it were a plain variable.
   const agent = await runParent(files, { substitute: { vars: { V: "secret" } } }, manager);
-  await stopEarlierVersion(agent, 5);
+  await stopEarlierVersion(agent);
   expect(await start(agent, { substitute: { from: [id] } })).toEqual([]);
   expect(heldIn(agent, "web")).toEqual(["ConfigMap/shop/w"]);
 });
 
-describe("what the earlier rules refused, and the new ones accept, waits for the next change", () => {
+describe("what the earlier rules refused, and the new ones accept, waits for a sync or its own change", () => {
   test("a prune", async () => {
     const agent = await runParent(FILES, PLAIN);
     await agent.push({ [B]: null, "clusters/prod/notes.yaml": "a: [" });
-    expect(await upgradeFromPrevious(agent, { "clusters/prod/notes.yaml": null })).toEqual([]);
+    expect(await upgrade(agent, { "clusters/prod/notes.yaml": null })).toEqual([]);
     expect(heldIn(agent, "prod")).toEqual(["ConfigMap/shop/b"]);
-    await agent.push(CHANGE);
+    await sync(agent, "prod");
     expect(valuesOf(agent, "b")).toEqual([undefined]);
   });
 
@@ -142,9 +141,9 @@ describe("what the earlier rules refused, and the new ones accept, waits for the
     const metadata = { name: "a", annotations };
     const agent = await runParent(FILES, PLAIN);
     await agent.push({ [A]: JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) });
-    expect(await upgradeFromPrevious(agent, { [A]: configMapText("a", "2") })).toEqual([]);
+    expect(await upgrade(agent, { [A]: configMapText("a", "2") })).toEqual([]);
     expect(agent.statusOf("prod").rollout).toBe("incomplete");
-    await agent.push(CHANGE);
+    await sync(agent, "prod");
     expect(valuesOf(agent, "a")).toEqual(["2"]);
   });
 
@@ -158,9 +157,9 @@ describe("what the earlier rules refused, and the new ones accept, waits for the
       "web/w.yaml": configMapText("w", "1"),
     });
     await agent.push({ [A]: INVALID, "web/w.yaml": configMapText("w", "2") });
-    expect(await upgradeFromPrevious(agent, { [A]: configMapText("a", "2") })).toEqual([]);
+    expect(await upgrade(agent, { [A]: configMapText("a", "2") })).toEqual([]);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: false, rollout: "incomplete" });
-    await agent.push(CHANGE);
+    await sync(agent, "prod");
     expect(valuesOf(agent, "a", "w")).toEqual(["2", web]);
   });
 
@@ -182,7 +181,7 @@ describe("what the earlier rules refused, and the new ones accept, waits for the
     };
     const agent = await runParent({ ...FILES, ...mail, ...before });
     // The commit that upgrades the agent may change the parent.
-    const writes = await upgradeFromPrevious(agent, WEB, CHANGE);
+    const writes = await upgrade(agent, WEB, CHANGE);
     await agent.restart();
     expect(writes).toEqual(["apply ConfigMap/shop/c"]);
     expect(heldIn(agent, "web")).toContain("ConfigMap/shop/w");
@@ -196,10 +195,10 @@ describe("what the earlier rules refused, and the new ones accept, waits for the
       ...child("web"),
       "web/w.yaml": configMapText("w", "1"),
     });
-    const writes = await upgradeFromPrevious(agent, { "clusters/prod/web.yaml": null });
+    const writes = await upgrade(agent, { "clusters/prod/web.yaml": null });
     await agent.restart();
     expect([writes, heldIn(agent, "web")]).toEqual([[], ["ConfigMap/shop/w"]]);
-    await agent.push(CHANGE);
+    await sync(agent, "prod");
     expect(valuesOf(agent, "w")).toEqual([undefined]);
   });
 });
@@ -208,7 +207,7 @@ describe("what a user asks for is not held", () => {
   test("children that a commit adds and removes during the upgrade", async () => {
     const files = { "web/w.yaml": configMapText("w", "1"), "mail/m.yaml": configMapText("m", "1") };
     const agent = await runParent({ ...FILES, ...files, ...child("web") });
-    await upgradeFromPrevious(agent, {}, { "clusters/prod/web.yaml": null, ...child("mail") });
+    await upgrade(agent, {}, { "clusters/prod/web.yaml": null, ...child("mail") });
     await agent.clock.advance(10_000);
     expect(valuesOf(agent, "w", "m")).toEqual([undefined, "1"]);
   });
@@ -219,7 +218,7 @@ describe("what a user asks for is not held", () => {
       ...child("web", { substitute }),
       "web/w.yaml": configMapText("w", "${V}"),
     });
-    await upgradeFromPrevious(agent);
+    await upgrade(agent);
     const metadata = { name: "vars", namespace: "shop" };
     agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { V: "set" } });
     await agent.clock.advance(10_000);
@@ -231,7 +230,7 @@ describe("what a user asks for is not held", () => {
     const many = names.map((name) => configMapText(name, "1")).join("\n---\n");
     const agent = await runParent({ ...FILES, [A]: many }, PLAIN);
     await agent.push({ [A]: null });
-    expect(await upgradeFromPrevious(agent)).toEqual([]);
+    expect(await upgrade(agent)).toEqual([]);
     await agent.editState("prod", { confirmedPrune: agent.repository("prod").tip });
     expect(valuesOf(agent, "m0")).toEqual([undefined]);
   });
