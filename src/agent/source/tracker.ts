@@ -434,8 +434,7 @@ export class SourceTracker {
       facts = await this.#leavePin(facts, !mustRecheckScopes);
     }
     const { newest, isNewestTip } = tip;
-    const isTip = findPin(facts) === undefined && this.#isFinal(newest);
-    await this.pins.upgradeHold.review(isTip ? newest : undefined, facts.rollback);
+    await this.pins.upgradeHold.review(this.#isFinal(newest) ? newest : undefined, findPin(facts));
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
     this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
   }

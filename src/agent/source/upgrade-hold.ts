@@ -10,7 +10,6 @@ import {
 } from "../../core/migration/upgrade-record.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import {
   listHooks,
@@ -21,6 +20,7 @@ import {
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { hasUpgradeHold, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import type { CommitWithInputs } from "../../core/target/facts.ts";
+import type { Pin } from "../../core/target/target.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -74,7 +74,7 @@ export class UpgradeHold {
   #record: StoredUpgrade = {};
   /** The tip for which the record is up to date, and whether the stack runs it. */
   #reviewed: { readonly tip: LoadedRevision; readonly isActive: boolean } | undefined;
-  #reviewedRollback = "";
+  #reviewedPin: Pin | undefined;
   #applied: Applied | undefined;
   #changedChildren: { readonly commit: string; readonly names: readonly string[] } | undefined;
 
@@ -118,19 +118,16 @@ export class UpgradeHold {
 
   /**
    * Releases the objects that Git or a rollback has changed.
-   * @param tip `undefined` while the stack does not run the tip, or its inputs are not known for certain.
+   * @param tip `undefined` while the tip and its inputs are not known for certain.
    */
-  async review(
-    tip: LoadedRevision | undefined,
-    rollback: StoredRollback | undefined,
-  ): Promise<void> {
+  async review(tip: LoadedRevision | undefined, pin: Pin | undefined): Promise<void> {
     this.#readStored();
     const record = this.#withParentHold(tip);
     if (record.hold === undefined) return;
     this.#reviewed &&= { ...this.#reviewed, isActive: false };
-    const hold = await this.#assess(record.hold, tip, rollback);
+    const hold = await this.#assess(record.hold, tip, pin);
     this.hasComparisonFailed = hold === "unknown";
-    if (hold !== "unknown" && tip !== undefined) this.#reviewed = { tip, isActive: true };
+    if (hold !== "unknown" && tip && !pin) this.#reviewed = { tip, isActive: true };
     const next = hold === "unknown" ? record.hold : hold;
     this.#applied ??= await this.#readApplied(next);
     await this.#update({ ...record, from: record.from ?? next.commit, hold: next });
@@ -226,20 +223,15 @@ export class UpgradeHold {
   async #assess(
     hold: StoredHold,
     tip: LoadedRevision | undefined,
-    rollback: StoredRollback | undefined,
+    pin: Pin | undefined,
   ): Promise<StoredHold | "unknown"> {
-    const { current, rollouts } = this.#deps.state;
+    const { current } = this.#deps.state;
     // A stack that is installed again has no running objects to protect.
     const reinstalledAtMs = findReinstallTime(current?.content.hooks ?? "") ?? 0;
     if (reinstalledAtMs > (hold.reinstalledAtMs ?? 0)) return releaseAll(hold);
     if (this.#setup.config.parent?.isRemoved === true) return this.#assessRemoval(hold);
-    if (rollback !== undefined && rollback.since !== this.#reviewedRollback && rollouts[0]) {
-      const target = { commit: rollback.to, inputs: rollback.toInputs };
-      const changed = await this.#listChanges(rollouts[0], target);
-      if (changed === "unknown") return changed;
-      this.#reviewedRollback = rollback.since;
-      return withChanges(hold, changed);
-    }
+    if (pin !== undefined)
+      return this.#assessPin({ ...(tip && { commit: tip.commit }), ...hold }, pin);
     if (tip === undefined) return hold;
     const begun = hold.isReviewed ? hold : await this.#begin(hold, tip);
     if (begun === "unknown") return begun;
@@ -249,6 +241,17 @@ export class UpgradeHold {
     if (changed === "unknown") return changed;
     const next = { ...withChanges(begun, changed), ...after, inputs: tip.inputsId ?? "" };
     return hold.isReviewed ? next : this.#withDiffering(next, tip);
+  }
+
+  /** The tip's changes count once the stack runs it. Those of a rollback count at once. */
+  async #assessPin(hold: StoredHold, pin: Pin): Promise<StoredHold | "unknown"> {
+    const [running] = this.#deps.state.rollouts;
+    if (pin.cause !== "rollback" || !pin.at || !running || dequal(pin, this.#reviewedPin))
+      return hold;
+    const changed = await this.#listChanges(running, pin.at);
+    if (changed === "unknown") return changed;
+    this.#reviewedPin = pin;
+    return withChanges(hold, changed);
   }
 
   /** A removed child has no content of its own, so its parent knows whether Git has removed it. */

@@ -33,7 +33,9 @@ export function narrowHold(stored: StoredHold, pass: ReviewedPass): StoredHold |
   const refusedAgain = findRefused(status).intersection(new Set(stored.refused));
   const hold = {
     ...withReleased(stored, [...refusedAgain, ...listAwaited(stored, plan)]),
-    differing: stored.differing.filter((key) => unsettled.has(key) && !wasChanged(key, pass)),
+    differing: [...new Set([...stored.differing, ...listUnknown(plan)])]
+      .filter((key) => unsettled.has(key) && !wasChanged(key, pass))
+      .slice(0, HELD_KEYS_MAX),
     ...((status.children?.progressing ?? 0) === 0 && { busyChildren: "all" as const }),
   };
   const open = hold.only ? unsettled.intersection(new Set(hold.only)) : unsettled;
@@ -68,6 +70,14 @@ function listAwaited(hold: StoredHold, { objects }: Plan): readonly string[] {
     .filter((each) => each.appliedRevision === "" && hasUpgradeHold(each))
     .map(keyOf)
     .filter((key) => awaited.has(key) && !hold.done.includes(key));
+}
+
+/** Without a stored revision, only the ownership of a field shows a difference, and an edit would hide that. */
+function listUnknown({ objects }: Plan): readonly string[] {
+  return objects
+    .filter((each) => each.isDriftUnknown && hasUpgradeHold(each))
+    .filter(({ nextHistory }) => nextHistory.appliedDigest === undefined)
+    .map(keyOf);
 }
 
 function wasChanged(key: string, { plan, results }: ReviewedPass): boolean {

@@ -4,7 +4,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { runArgoParent } from "../../../support/agent/argocd-parent.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { actOnPage } from "../../../support/cli/page-actions.ts";
+import { heldIn, sync } from "../../../support/agent/upgrades.ts";
 
 /**
  * The commits, and the cluster that version 0.5.0 (069eb07) left. The manual Application `tools` declares the manual
@@ -38,18 +38,16 @@ test("an upgrade deploys nothing that waited, nor does a restart or a commit to 
   await agent.restart({ "idle/a.yaml": configMapText("idle", "3") });
   await agent.clock.advance(60_000);
   expect(agent.values()).toEqual({ ...BEFORE, idle: "3" });
-  expect(agent.statusOf("dash")?.approval).toMatchObject({ stack: "dash" });
+  expect(heldIn(agent, "dash")).toHaveLength(1);
 });
 
 test.each(["dash", "web", "late", "new"])(
-  "an approval deploys what %s waited for, and ends its wait",
+  "a sync deploys what %s waited for, and ends its wait",
   async (stack) => {
     const agent = await upgrade();
-    const { plan } = await actOnPage(agent, { stack, verb: "sync" });
-    await actOnPage(agent, { stack, verb: "sync", plan });
-    await agent.clock.advance(20_000);
+    await sync(agent, stack);
     expect(agent.values()).toEqual({ ...BEFORE, [stack]: "2" });
-    expect(agent.stackOf(stack).state.needsApproval).toBe(false);
+    expect(heldIn(agent, stack)).toEqual([]);
   },
 );
 

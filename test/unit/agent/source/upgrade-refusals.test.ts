@@ -10,6 +10,7 @@ import {
   helmRelease,
 } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { editObject } from "../../../support/agent/server-side-apply.ts";
 import {
   heldIn,
   start,
@@ -74,6 +75,22 @@ describe("a plain top-level stack", () => {
     await agent.uninstall();
     await start(agent, { substitute: { vars: { V: "newer" } } });
     expect(valuesOf(agent, "a")).toEqual(["is-newer"]);
+  });
+
+  test("reverts an edit of a held object to its stored revision, also after a commit and a restart", async () => {
+    const agent = await runParent(FILES, PLAIN);
+    await stopEarlierVersion(agent);
+    agent.repository("prod").replaceTip({ ...FILES, [A]: configMapText("a", "new") });
+    await start(agent);
+    await agent.push({ ...CHANGE, [A]: configMapText("a", "new") });
+    await agent.uninstall();
+    await start(agent);
+    const live = agent.cluster.objects.get(keyFrom("ConfigMap/shop/a"));
+    agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
+    await agent.clock.advance(10_000);
+    expect(valuesOf(agent, "a", "c")).toEqual(["1", "2"]);
+    await sync(agent, "prod");
+    expect(valuesOf(agent, "a")).toEqual(["new"]);
   });
 
   test("does not take a field that only the new render has for drift", async () => {
