@@ -45,7 +45,7 @@ export function createCryptography(): Cryptography {
 /** The type and size that Helm's `genCA` uses. */
 function generateKey(): string {
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  return privateKey.export({ type: "pkcs8", format: "pem" });
 }
 
 async function matchesHash(password: string, hash: string): Promise<boolean> {

@@ -45,7 +45,7 @@ async function resolveAndCheck(
   const host = hostOf(url);
   const family = isIP(host);
   if (family !== 0) return [{ address: host, family }];
-  const { resolve = async (name) => lookup(name, { all: true }) } = options;
+  const { resolve = async (name: string) => lookup(name, { all: true }) } = options;
   const resolvedAddresses = await resolve(host);
   const apiServerHost = hostOf(new URL(await options.findServer()));
   const apiServerAddresses =

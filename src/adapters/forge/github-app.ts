@@ -117,7 +117,7 @@ export class GitHubApp {
       (await new TokenFile(origin, recordCredentials, "the GitHub App's private key").read());
     try {
       // GitHub issues PKCS #1 keys, and the library signs with PKCS #8.
-      const privateKey = String(createPrivateKey(pem).export({ type: "pkcs8", format: "pem" }));
+      const privateKey = createPrivateKey(pem).export({ type: "pkcs8", format: "pem" });
       return (await sign({ id: appId, privateKey, now: Math.floor(now() / 1_000) })).token;
     } catch {
       const key =

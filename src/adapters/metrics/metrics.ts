@@ -121,7 +121,7 @@ async function formatInSteps(registry: Registry): Promise<string> {
 }
 
 /**
- * The interval at which prom-client samples event loop lag. Its default of 10 ms takes half of an
+ * The interval at which the client samples event loop lag. Its default of 10 ms takes half of an
  * idle agent's CPU time, so a longer one is used.
  */
 const LOOP_SAMPLE_MS = { default: 10, actual: 100 };
@@ -159,7 +159,7 @@ function registerPassAge(
 }
 
 async function removeSeries(
-  instruments: readonly (Counter | Gauge)[],
+  instruments: readonly (Counter<string> | Gauge<string>)[],
   stacks: ReadonlySet<string>,
 ): Promise<void> {
   for (const instrument of instruments) {

@@ -80,7 +80,7 @@ async function openGitHub() {
 test("the app's key and its installation token are recorded as credentials", async () => {
   const { openApp, recorded } = await openGitHub();
   await openApp().readToken();
-  expect(new Set(recorded)).toEqual(new Set([String(PEM).trim(), TOKEN]));
+  expect(new Set(recorded)).toEqual(new Set([PEM.trim(), TOKEN]));
 });
 
 test("a URL and a GitHub App are enough to sync and to post the commit status", async () => {
@@ -105,7 +105,7 @@ test("a URL and a GitHub App are enough to sync and to post the commit status", 
 
 test("Flux's Secret of an app logs in, but only at the repository's own server", async () => {
   const { folder, server } = await openGitHub();
-  const login: Record<string, string> = { githubAppID: "7", githubAppPrivateKey: String(PEM) };
+  const login: Record<string, string> = { githubAppID: "7", githubAppPrivateKey: PEM };
   const secrets = new ServerSecrets(
     "source",
     `${server.url}/team/shop.git`,

@@ -15,7 +15,7 @@ import { readConfig } from "../../support/cli/config-text.ts";
 
 function newKey(): string {
   const { privateKey } = generateKeyPairSync("ed25519");
-  return String(privateKey.export({ type: "pkcs8", format: "pem" }));
+  return privateKey.export({ type: "pkcs8", format: "pem" });
 }
 
 const FILES = { ssh: newKey(), signing: newKey(), registry: "r3g1stry-7Kq9Lm2Np4Rs6Tv8" };

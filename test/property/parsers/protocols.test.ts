@@ -170,9 +170,7 @@ describeParser<{ readonly kind: string }>("an OpenSSH private key", {
 describeParser("a PEM private key", {
   parse: parsePrivateKey,
   isRejection: ({ kind }) => kind !== "key",
-  samples: [
-    String(generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })),
-  ],
+  samples: [generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" })],
   length: 64 * KIB,
   worstCases: [["-----BEGIN ", "A "]],
 });

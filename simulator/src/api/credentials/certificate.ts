@@ -49,7 +49,7 @@ export async function createCertificate(now: number): Promise<Certificate> {
     ],
   });
   return {
-    key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString(),
+    key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }),
     cert: `${certificate.toString("pem")}\n`,
   };
 }

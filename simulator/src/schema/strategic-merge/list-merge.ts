@@ -324,8 +324,9 @@ function deleteInPlace(
 ): { readonly backingArray: readonly Json[]; readonly length: number } {
   const indicesByKey = new Map<string, number[]>();
   for (const [index, item] of live.entries()) {
-    if (isJsonObject(item))
+    if (isJsonObject(item)) {
       indicesByKey.getOrInsert(mergeKeyString(item, mergeKey), []).push(index);
+    }
   }
   const deletedIndices = new Set<number>();
   const staleTail: Json[] = [];

@@ -150,8 +150,9 @@ async function unpack(
   for await (const entry of entries(inParts(tar), { strict: true, maxDecompressionRatio: 1 })) {
     const segments = segmentsOf(entry.path);
     if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
-    if (entry.type === "File")
+    if (entry.type === "File") {
       files.set(segments.join("/"), Buffer.from(await entry.arrayBuffer()));
+    }
   }
   return files;
 }

@@ -11,8 +11,9 @@ import { findRequiredStacks } from "./required-stacks.ts";
 function indexPromoters(stacks: StackSet): ReadonlyMap<string, readonly string[]> {
   const promoters = new Map<string, string[]>();
   for (const config of stacks.all) {
-    for (const { name } of findRequiredStacks(stacks, config))
+    for (const { name } of findRequiredStacks(stacks, config)) {
       promoters.getOrInsert(name, []).push(config.name);
+    }
   }
   return promoters;
 }

@@ -45,7 +45,8 @@ function compileFolderPattern(pattern: string, base: string): RegExp {
  * @param starCharacter The character class that a `*` matches any number of times, such as `[^/]`.
  */
 export function globToRegexSource(pattern: string, starCharacter: string): string {
-  return joinWithStars(pattern.split(/\*+/).map(RegExp.escape), starCharacter);
+  const chunks = pattern.split(/\*+/).map((text) => RegExp.escape(text));
+  return joinWithStars(chunks, starCharacter);
 }
 
 /**

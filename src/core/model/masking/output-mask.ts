@@ -5,6 +5,7 @@ import type { KnownCredentials } from "./known-credentials.ts";
 
 /** A private member does not survive a spread, so a changed copy must be masked again. */
 declare class PrivateMark {
+  // oxlint-disable-next-line no-unused-private-class-members -- only the type checker reads it
   private readonly isMasked: true;
 }
 

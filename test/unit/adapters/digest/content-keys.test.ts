@@ -79,9 +79,9 @@ describe("the content digest", () => {
     expect(KEY_RING.digest(one)).toBe(KEY_RING.digest(other));
   });
 
-  test("differs for different contents, and ignores the order of keys", () => {
+  test("differs for different contents, and ignores the order of keys", async () => {
     const data = dictionary(string({ maxLength: 8 }), string({ maxLength: 8 }));
-    assert(
+    await assert(
       property(data, data, (one, other) => {
         const reversed = Object.fromEntries(Object.entries(one).toReversed());
         expect(KEY_RING.digest(secret(reversed))).toBe(KEY_RING.digest(secret(one)));

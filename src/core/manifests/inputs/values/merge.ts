@@ -120,7 +120,7 @@ function merge(base: Mapping, override: Mapping): Mapping {
 }
 
 function assignAll(root: Mapping, path: string, referenced: ReferencedText): boolean {
-  const { text, literal = false, onValue = (value) => value } = referenced;
+  const { text, literal = false, onValue = (value: string | number) => value } = referenced;
   const isQuoted = /^(["']).*\1$|^["']$/s.test(text);
   const unquotedText = isQuoted ? withoutTrailing(text.replace(/^["']+/, ""), `"'`) : text;
   function toNode(value: Assignment["value"]): Node {

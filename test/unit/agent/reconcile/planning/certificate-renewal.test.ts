@@ -36,7 +36,7 @@ async function install() {
     keys,
     extensions: [new x509.BasicConstraintsExtension(false)],
   });
-  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
   const pairs = [
     [certificate.toString("pem"), key.trim()],
     ...["q", "z"].map((letter) => [marker("CERTIFICATE", letter), marker("PRIVATE KEY", letter)]),

@@ -52,7 +52,7 @@ async function generateCertificate(
       new x509.SubjectAlternativeNameExtension(hosts.map((value) => ({ type: "dns", value }))),
     ],
   });
-  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
   return { name, keys, key, cert: `${certificate.toString("pem")}\n` };
 }
 

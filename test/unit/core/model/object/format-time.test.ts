@@ -12,8 +12,8 @@ describe("formatTime", () => {
     expect(formatTime(epochMs)).toBe(text);
   });
 
-  test("parseTime reads the result back as the same second", () => {
-    assert(
+  test("parseTime reads the result back as the same second", async () => {
+    await assert(
       // The maximum is the last second of the year 9999.
       property(integer({ min: 0, max: 253_402_300_799 }), (seconds) => {
         expect(parseTime(formatTime(seconds * 1000))).toBe(seconds * 1000);
