@@ -3,7 +3,7 @@
 // `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
 // as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
-import { gunzipSync, gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { expect, test } from "vitest";
 import {
   packChart,
@@ -164,9 +164,15 @@ describeParser("the tar stream of a chart or artifact", {
   ],
 });
 
-test("an archive that is compressed twice is rejected, because the size limit covers only the outer layer", async () => {
-  await expect(unpackChart(gzipSync(CHART), "web")).rejects.toThrow("it is compressed twice");
-});
+test.each([
+  ["gzip", CHART],
+  ["zstd", zstdCompressSync(gunzipSync(CHART))],
+])(
+  "an archive with an inner layer of %s is rejected, because the size limit covers only the outer one",
+  async (_, inner) => {
+    await expect(unpackChart(gzipSync(inner), "web")).rejects.toThrow("it is compressed twice");
+  },
+);
 
 const DOWNLOAD = { url: new URL("https://charts.example/index.yaml"), where: "helm.chart" };
 

@@ -1,6 +1,6 @@
 import { buffer } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { gunzip } from "node:zlib";
+import { constants, gunzip } from "node:zlib";
 import { LRUCache } from "lru-cache";
 import { create, entries, WriteEntry } from "tar";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -16,6 +16,9 @@ const BLOCK_BYTES = 512;
 
 /** The part of an archive that is read without a pause. It holds at most 2,048 files. */
 const PART_BYTES = 2048 * BLOCK_BYTES;
+
+/** The first bytes of these formats, in hexadecimal. */
+const GZIP_OR_ZSTD = /^(?:1f8b|28b52ffd)/;
 
 const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 
@@ -145,13 +148,14 @@ async function unpack(
   segmentsOf: (path: string) => readonly string[],
 ): Promise<ReadonlyMap<string, Buffer>> {
   const files = new Map<string, Buffer>();
-  const tar = await promisify(gunzip)(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 });
-  // The reader would decompress a second layer itself, without our size limit.
+  const tar = await decompress(archive);
+  // The reader would decompress a second layer itself, without our size limit. The ratio stops any other format.
+  if (GZIP_OR_ZSTD.test(tar.toString("hex", 0, 4))) throw new Error("it is compressed twice");
   for await (const entry of entries(inParts(tar), { strict: true, maxDecompressionRatio: 1 })) {
     const segments = segmentsOf(entry.path);
     if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
     if (entry.type === "File") {
-      files.set(segments.join("/"), Buffer.from(await entry.arrayBuffer()));
+      files.set(segments.join("/"), join(await Array.fromAsync(entry.body)));
     }
   }
   return files;
@@ -162,6 +166,30 @@ async function* inParts(tar: Buffer): AsyncGenerator<Buffer> {
     if (start > 0) await takeTurn();
     yield tar.subarray(start, start + PART_BYTES);
   }
+}
+
+/** Chunks that follow each other in the archive need no copy. */
+function join(chunks: readonly Uint8Array[]): Buffer {
+  const [first] = chunks;
+  if (first === undefined) return Buffer.alloc(0);
+  let length = 0;
+  for (const chunk of chunks) {
+    const isNext = chunk.buffer === first.buffer && chunk.byteOffset === first.byteOffset + length;
+    if (!isNext) return Buffer.concat(chunks);
+    length += chunk.length;
+  }
+  return Buffer.from(first.buffer, first.byteOffset, length);
+}
+
+/**
+ * Unpacks into one buffer of the size that the gzip trailer states (RFC 1952), because joining
+ * smaller ones would need twice the memory. A wrong size only costs that copy.
+ */
+async function decompress(archive: Buffer): Promise<Buffer> {
+  const maxOutputLength = UNPACKED_MIB_MAX * 2 ** 20;
+  const statedBytes = archive.length < 4 ? 0 : archive.readUInt32LE(archive.length - 4);
+  const chunkSize = Math.min(statedBytes, maxOutputLength) + constants.Z_DEFAULT_CHUNK;
+  return promisify(gunzip)(archive, { maxOutputLength, chunkSize });
 }
 
 function archiveError(
