@@ -146,6 +146,12 @@ async function runPlugin(
   }
 }
 
+/** The providers that kubectl 1.26 removed. The client library ignores them, and would send no token. */
+const EXEC_PLUGIN_BY_PROVIDER = new Map([
+  ["azure", "kubelogin"],
+  ["gcp", "gke-gcloud-auth-plugin"],
+]);
+
 /**
  * Gets a token from a legacy `auth-provider` entry, such as OIDC. The whole client library is slow
  * to load and is needed only here, so it is imported on demand.
@@ -154,6 +160,13 @@ async function runAuthProvider(
   server: string,
   authProvider: JsonObject,
 ): Promise<IssuedCredential> {
+  const provider = textAt(authProvider, "name") ?? "";
+  const plugin = EXEC_PLUGIN_BY_PROVIDER.get(provider);
+  if (plugin !== undefined) {
+    throw new Error(
+      `the auth-provider ${provider} is not supported; use the exec plugin ${plugin}`,
+    );
+  }
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
   const name = "chosen";

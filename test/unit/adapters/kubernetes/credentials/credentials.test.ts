@@ -220,6 +220,17 @@ test("an OIDC auth provider supplies its unexpired token", async () => {
   });
 }, 30_000);
 
+test.each([
+  ["gcp", "gke-gcloud-auth-plugin"],
+  ["azure", "kubelogin"],
+])("the auth provider %s is refused with the name of its successor", async (name, plugin) => {
+  const text = `${KUBECONFIG_WITHOUT_USERS}users: [{ name: u, user: { auth-provider: { name: ${name}, config: { access-token: t } } } }]`;
+  await expect(loadFrom(await temporaryFolder(), text)).rejects.toMatchObject({
+    code: "unauthorized",
+    message: expect.stringContaining(`${name} is not supported; use the exec plugin ${plugin}`),
+  });
+});
+
 /** Writes a kubeconfig whose exec plugin runs this shell script, and opens a cache for it. */
 async function setUpExecPlugin(script: string, timeoutMs = 10_000) {
   const folder = await temporaryFolder();
