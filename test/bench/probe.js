@@ -1,4 +1,5 @@
 // Loaded into the measured agent with --import. Reports its resource use and records CPU profiles on request.
+// It is JavaScript, because stripping types would add to the memory that it measures.
 import { subscribe } from "node:diagnostics_channel";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { Session } from "node:inspector";

@@ -27,7 +27,7 @@ export class ChildPrograms {
 
   constructor(folder: string) {
     this.#folder = folder;
-    this.#watchdog = spawn(process.execPath, [join(import.meta.dirname, "watchdog.js")], {
+    this.#watchdog = spawn(process.execPath, [join(import.meta.dirname, "watchdog.ts")], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,
     });

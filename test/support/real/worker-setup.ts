@@ -10,7 +10,7 @@ import { startControlPlane } from "./start-control-plane.ts";
 // P-384, which triples the cost of a handshake.
 tls.DEFAULT_ECDH_CURVE = "X25519:P-256:P-384";
 
-// Each worker has its own control plane, which `watchdog.js` removes when the worker exits. A
+// Each worker has its own control plane, which `watchdog.ts` removes when the worker exits. A
 // shared one would collect the objects and CRDs of all tests. That would slow down every new stack,
 // because it lists every kind to find its own objects.
 await provideCluster(async () => {

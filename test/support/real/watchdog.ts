@@ -4,10 +4,8 @@
 import { rmSync } from "node:fs";
 import { createInterface } from "node:readline";
 
-/** @type {Set<number>} */
-const pids = new Set();
-/** @type {Set<string>} */
-const folders = new Set();
+const pids = new Set<number>();
+const folders = new Set<string>();
 
 // Ctrl-C reaches the whole foreground group. The watchdog must outlive the parent's shutdown.
 process.on("SIGINT", () => {});

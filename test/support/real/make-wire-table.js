@@ -1,8 +1,0 @@
-// Entry point of `npm run wire-table`. It runs the TypeScript through Vite, because Node 20 cannot.
-import { join } from "node:path";
-import { runnerImport } from "vite";
-
-await runnerImport(join(import.meta.dirname, "make-wire-table.ts"), {
-  configFile: false,
-  logLevel: "error",
-});

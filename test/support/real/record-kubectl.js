@@ -1,9 +1,0 @@
-// Entry point of `npm run record-kubectl`. It runs the TypeScript through Vite, because Node 20
-// cannot.
-import { join } from "node:path";
-import { runnerImport } from "vite";
-
-await runnerImport(join(import.meta.dirname, "record-kubectl.ts"), {
-  configFile: false,
-  logLevel: "error",
-});
