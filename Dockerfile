@@ -5,9 +5,9 @@ FROM --platform=$BUILDPLATFORM golang:1.27-bookworm AS tools
 ARG HELM_VERSION=v4.3.3
 ARG KUSTOMIZE_VERSION=v5.8.3
 ARG SOPS_VERSION=v3.13.3
-ARG COSIGN_VERSION=v3.1.6
+ARG COSIGN_VERSION=v3.1.7
 ARG ECR_HELPER_VERSION=v0.13.0
-ARG GCR_HELPER_VERSION=v2.2.2
+ARG GCR_HELPER_VERSION=v2.2.4
 ARG ACR_HELPER_VERSION=v0.0.0-20230304212654-82a0ddb27589
 ARG TARGETARCH
 ENV CGO_ENABLED=0 GOARCH=$TARGETARCH GOFLAGS=-trimpath
@@ -24,7 +24,7 @@ RUN go install -ldflags "-s -w" "github.com/chrismellard/docker-credential-acr-e
 RUN mkdir /tools && find "$(go env GOPATH)/bin" -type f -exec mv {} /tools/ \;
 
 # The program and its runtime dependencies are JavaScript, so one build serves every architecture.
-FROM --platform=$BUILDPLATFORM node:24-bookworm-slim AS build
+FROM --platform=$BUILDPLATFORM node:26-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
@@ -41,7 +41,7 @@ RUN npm pack --pack-destination /tmp && tar -xzf /tmp/lockstep-*.tgz -C /tmp \
     && chmod -R u=rwX,go=rX /tmp/package node_modules
 
 # Runs under any user id. The root file system may be read-only: /work and /dev/shm are enough.
-FROM node:24-bookworm-slim
+FROM node:26-bookworm-slim
 ENV NODE_ENV=production
 # By default, Node limits its heap to half of the container's memory, and lets the young generation take over 100 MiB.
 ENV NODE_OPTIONS="--max-old-space-size-percentage=80 --max-semi-space-size=8"

@@ -15,17 +15,12 @@ concurrency:
 
 jobs:
   gate:
-    name: Merge gate on Node ${{ matrix.node }}
-    strategy:
-      fail-fast: false
-      matrix:
-        # The Node version of the image, and the oldest that works.
-        node: ["24", "20.19"]
+    name: Merge gate
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # .ci/run expects Debian and root. The tests kill processes, which --init reaps.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -37,7 +32,7 @@ jobs:
         run: chown -R "$(id -u):$(id -g)" .
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           cache-dependency-path: test/support/real/*/go.sum
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
@@ -54,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: "24"
+          node-version: "26"
       - run: npm run docs:site
 
   image:

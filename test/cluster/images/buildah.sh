@@ -1,8 +1,8 @@
 #!/bin/bash
 # Usage: buildah.sh STORAGE CONTEXT TAG ARCHIVE
 # Builds a Dockerfile without an image registry, and saves the image. Two stand-ins replace what would be pulled or
-# compiled: the Debian archive $BASE and the folder $NODE stand for the Node.js image, and the programs on the lines of
-# $TOOLS for the stage "tools".
+# compiled: the Debian archive $BASE and the Node.js installed in $NODE stand for the Node.js image, and the programs
+# on the lines of $TOOLS for the stage "tools".
 # The caller provides a mount namespace, so that an interrupted build leaves no mount.
 set -euo pipefail
 storage=$1 context=$2 tag=$3 archive=$4
@@ -22,10 +22,9 @@ has_image() { buildah inspect --type image "$1" >/dev/null 2>&1; }
 if ! has_image "$NODE_IMAGE"; then
   container=$(buildah from scratch)
   buildah add --quiet "$container" "$BASE" /
-  for part in bin lib; do buildah copy --quiet "$container" "$NODE/$part" "/opt/node/$part"; done
+  for part in bin/node lib/node_modules/npm; do buildah copy --quiet "$container" "$NODE/$part" "/usr/local/$part"; done
   buildah config --env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$container"
-  # This Node.js looks for openssl.cnf where it was installed, and fails if it may not look into /root.
-  buildah run "$container" sh -c 'chmod -R a+rX /root /opt/node && ln -s /opt/node/bin/node /opt/node/bin/npm /usr/local/bin/'
+  buildah run "$container" sh -c 'chmod -R a+rX /usr/local && ln -s ../lib/node_modules/npm/bin/npm-cli.js /usr/local/bin/npm'
   buildah commit --quiet --rm "$container" "$NODE_IMAGE"
 fi
 

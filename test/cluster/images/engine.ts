@@ -60,16 +60,18 @@ async function saveWithDocker(tag: string, archive: string): Promise<void> {
 }
 
 async function buildWithStandIns(context: string, tag: string, archive: string): Promise<void> {
-  const missing = installPrograms([...TOOLS, "node-24"]);
+  const missing = installPrograms(TOOLS);
   if (missing.length > 0) throw new Error(`Cannot build the image:\n- ${missing.join("\n- ")}`);
-  const bootstrap = `${CONTAINED} mmdebstrap --variant=minbase --format=tar bookworm`;
+  const bootstrap = `${CONTAINED} mmdebstrap --variant=minbase --include=libatomic1 --format=tar bookworm`;
   const base = await cached("debian", [bootstrap], async (path) =>
     run([...bootstrap.split(" "), path], { timeoutMs: BUILD_TIMEOUT_MS }),
   );
-  const node = [`BASE=${base}`, `NODE=${dirname(dirname(programPath("node-24")))}`];
+  const node = [`BASE=${base}`, `NODE=${dirname(dirname(process.execPath))}`];
   const standIns = [...node, `TOOLS=${TOOLS.map((name) => programPath(name)).join("\n")}`];
-  const storage = await cached("buildah", [...node, ...engineInputs()], async (path) =>
-    mkdir(path),
+  const storage = await cached(
+    "buildah",
+    [...node, process.version, ...engineInputs()],
+    async (path) => mkdir(path),
   );
   const script = ["bash", SCRIPT, storage, context, tag, archive];
   const locked = ["flock", join(storage, "lock"), "env", ...standIns, ...script];

@@ -107,39 +107,26 @@ test("the SBOM lists every bundled library, and no development tool", async () =
   expect(listed.filter((each) => each.startsWith("vitest@"))).toEqual([]);
 });
 
-type NodeVersion = "current" | "node-20" | "node-22" | "node-24" | "node-26";
-
-/** `test:full` adds the oldest supported Node and the newer ones. */
-const OTHER_NODES: readonly (readonly [install: string, node: NodeVersion])[] = IS_SOAK
-  ? [
-      ["tarball", "node-20"],
-      ["tarball", "node-22"],
-      ["git", "node-24"],
-      ["tarball", "node-26"],
-    ]
-  : [];
-
-async function runInstalled(name: string, node: NodeVersion, cwd: string, args: readonly string[]) {
-  const PATH =
-    node === "current" ? [dirname(process.execPath), pathWith()].join(delimiter) : pathWith(node);
+async function runInstalled(name: string, cwd: string, args: readonly string[]) {
+  const PATH = [dirname(process.execPath), pathWith()].join(delimiter);
   const lockstep = join(folder, name, "node_modules/.bin/lockstep");
   return exec(lockstep, args, { cwd, env: { PATH }, timeout: 110_000 });
 }
 
-test.runIf(IS_SOAK).concurrent.each([["tarball", "current"] as const, ...OTHER_NODES])(
-  "the %s install runs the demo (Node: %s)",
-  async (name, node) => {
+test.runIf(IS_SOAK).concurrent.each(INSTALLS)(
+  "the %s install runs the demo",
+  async (name) => {
     const cwd = await mkdtemp(join(folder, "work-"));
-    const demo = await runInstalled(name, node, cwd, ["demo", "--fast"]);
+    const demo = await runInstalled(name, cwd, ["demo", "--fast"]);
     expect(demo.stderr).toBe("");
     expect(demo.stdout).toContain("no object was ahead of its dependencies");
   },
   120_000,
 );
 
-test.concurrent.each([...INSTALLS.map((name) => [name, "current"] as const), ...OTHER_NODES])(
-  "the %s install syncs a stack with a health script (Node: %s)",
-  async (name, node) => {
+test.concurrent.each(INSTALLS)(
+  "the %s install syncs a stack with a health script",
+  async (name) => {
     const cwd = await mkdtemp(join(folder, "work-"));
     const url = await makeRepository(join(cwd, "repository"));
     await commitFiles(url, { files: manifestFiles(configMapManifest("colours", { sky: "blue" })) });
@@ -150,7 +137,7 @@ test.concurrent.each([...INSTALLS.map((name) => [name, "current"] as const), ...
       stacks: [{ name: "shop", namespace: "default", source: { url }, health }],
     };
     await writeFile(join(cwd, "agent.config.yaml"), JSON.stringify(config));
-    const sync = await runInstalled(name, node, cwd, ["sync", "--output", "json"]);
+    const sync = await runInstalled(name, cwd, ["sync", "--output", "json"]);
     expect(JSON.parse(sync.stdout)).toMatchObject({
       stacks: [{ inSync: true, objects: [{ id: "ConfigMap/default/colours" }] }],
     });

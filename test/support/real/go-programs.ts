@@ -88,7 +88,7 @@ export function goProgramPath(name: GoProgramName): string {
   });
   if (status !== 0) {
     const cause = error?.message ?? `exit code ${status}`;
-    throw new Error(`Cannot build ${name} (${cause}). It needs Go 1.26 or later on the PATH.`);
+    throw new Error(`Cannot build ${name} (${cause}). It needs Go 1.27 or later on the PATH.`);
   }
   renameSync(temporaryPath, path);
   return path;

@@ -51,7 +51,7 @@ export function readMemoryVariables(main: string): Record<string, string> {
   const allocator = [...text.matchAll(/\b(LD_PRELOAD|MALLOC_\w+)=(\S+)/g)].map((match) =>
     match.slice(1),
   );
-  // The image's other option needs a newer Node, and only sets a limit.
+  // The image's other option only sets a limit.
   const [youngGeneration = ""] = /--max-semi-space-size=\d+/.exec(text) ?? [];
   return { ...Object.fromEntries(allocator), NODE_OPTIONS: youngGeneration };
 }

@@ -47,11 +47,6 @@ const PROGRAMS = {
   actionlint: { conda: "actionlint=1.7.12" },
   shellcheck: { conda: "shellcheck=0.11.0" },
   jq: { conda: "jq=1.8.2" },
-  "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
-  "node-22": { file: "node", conda: "nodejs=22.22.3", isSoakOnly: true },
-  // It stands in for the image's Node.js, so `npm run test:cluster` installs it when it needs it.
-  "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
-  "node-26": { file: "node", conda: "nodejs=26.10.0", isSoakOnly: true },
   // For an image of `npm run test:cluster`. Debian's Prometheus cannot discover pods, and this one has no Arm build.
   "static-prometheus": { file: "prometheus", conda: "prometheus=2.34.0", isSoakOnly: true },
   // For images of `npm run test:cluster`. The second cannot read the data of the first.

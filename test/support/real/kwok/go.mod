@@ -1,6 +1,6 @@
 module lockstep.dev/test/kwok
 
-go 1.26.0
+go 1.27.0
 
 require sigs.k8s.io/kwok v0.8.0
 
