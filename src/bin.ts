@@ -4,6 +4,9 @@ import { readLockstepVersion } from "./adapters/files/version.ts";
 import { collectWhenIdle } from "./adapters/runtime/idle-collection.ts";
 import { parseArguments } from "./cli/arguments/parser.ts";
 
+/** As in `EXIT_CODES`, whose module would slow down `--help`. */
+const UNAVAILABLE_EXIT_CODE = 3;
+
 process.exitCode = await start();
 
 async function start(): Promise<number> {
@@ -14,6 +17,12 @@ async function start(): Promise<number> {
   if ("text" in command) {
     process.stdout.write(command.text);
     return 0;
+  }
+  // An older Node.js lacks it, and so does a build of Node.js 26 without Rust, such as conda-forge's.
+  if (!("Temporal" in globalThis)) {
+    const advice = "install Node.js 26.15 or later from nodejs.org";
+    process.stderr.write(`error: this Node.js (${process.version}) lacks Temporal; ${advice}\n`);
+    return UNAVAILABLE_EXIT_CODE;
   }
   // As PID 1 in a container, the process ignores SIGTERM unless it has a listener. This one covers
   // the time until `main` adds its own.

@@ -250,9 +250,11 @@ export function parseCronSchedule(expression: string, timeZone: string): CronSch
   const isWeekdayWildcard = fields[4]?.startsWith("*") === true;
   return {
     matches: (ms) => {
-      const [minute, hour, day, month, weekday] = dateParts(ms, timeZone);
+      const instant = Temporal.Instant.fromEpochMilliseconds(ms);
+      const { minute, hour, day, month, dayOfWeek } = instant.toZonedDateTimeISO(timeZone);
       const matchesDayOfMonth = days.has(day);
-      const matchesWeekday = weekdays.has(weekday) || (weekday === 0 && weekdays.has(7));
+      // Sunday is both 0 and 7.
+      const matchesWeekday = weekdays.has(dayOfWeek) || weekdays.has(dayOfWeek % 7);
       // As in cron, if both day fields are restricted, it is enough that one of them matches.
       const matchesDay =
         isDayWildcard || isWeekdayWildcard
@@ -304,28 +306,4 @@ function parseValue(expression: string): number | undefined {
   const namedValue = MONTH_AND_DAY_NAMES.get(expression.toLowerCase());
   if (namedValue !== undefined) return namedValue;
   return /^\d+$/.test(expression) ? Number(expression) : undefined;
-}
-
-type DateParts = readonly [
-  minute: number,
-  hour: number,
-  day: number,
-  month: number,
-  weekday: number,
-];
-
-function dateParts(ms: number, timeZone: string): DateParts {
-  const date = new Date(ms);
-  if (timeZone === "UTC") {
-    return [
-      date.getUTCMinutes(),
-      date.getUTCHours(),
-      date.getUTCDate(),
-      date.getUTCMonth() + 1,
-      date.getUTCDay(),
-    ];
-  }
-  // The Swedish locale formats dates almost as ISO 8601: `2026-01-31 12:00:00`.
-  const local = new Date(`${date.toLocaleString("sv-SE", { timeZone }).replace(" ", "T")}Z`);
-  return dateParts(local.getTime(), "UTC");
 }

@@ -107,18 +107,9 @@ function scheduleErrors(spec: JsonObject): readonly FieldError[] {
 }
 
 function isTimeZone(zone: string): boolean {
-  return (
-    zone === "UTC" || Intl.supportedValuesOf("timeZone").includes(zone) || isAcceptedByIntl(zone)
-  );
-}
-
-/**
- * Whether `Intl` accepts the time zone. Unlike `Intl.supportedValuesOf`, this also covers aliases and
- * former names.
- */
-function isAcceptedByIntl(zone: string): boolean {
   try {
-    return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
+    // Temporal also accepts an offset such as +01:00, which Go does not.
+    return /^[a-z]/i.test(new Temporal.ZonedDateTime(0n, zone).timeZoneId);
   } catch (error) {
     if (error instanceof RangeError) return false;
     throw error;

@@ -129,9 +129,8 @@ function errorAfterParsing(parts: readonly string[], remaining: string): string 
 
 function isValidDayOfMonth(parts: readonly string[]): boolean {
   const day = partAsNumber(parts, 4);
-  const lastDayOfMonth = new Date(0);
-  lastDayOfMonth.setUTCFullYear(partAsNumber(parts, 0), partAsNumber(parts, 2), 0);
-  return day >= 1 && day <= lastDayOfMonth.getUTCDate();
+  const month = new Temporal.PlainYearMonth(partAsNumber(parts, 0), partAsNumber(parts, 2));
+  return day >= 1 && day <= month.daysInMonth;
 }
 
 function zoneHoursAndMinutes(parts: readonly string[]): readonly number[] {

@@ -1,6 +1,6 @@
 import { memoizeByString } from "../../model/base/memoize.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
-import { TimeZones } from "../values/time-zone.ts";
+import { offsetAt } from "../values/time-zone.ts";
 import { compileWindow, type DeploymentWindow, stateAt, type WindowState } from "./window.ts";
 
 /** The commit trailer that lets a rollout begin in a closed window. Its value names a stack. */
@@ -44,8 +44,6 @@ type EvaluatedWindow = WindowState & { readonly window: DeploymentWindow };
  * Evaluates windows. All stacks share one calendar, because children repeat their parent's windows.
  */
 export class WindowCalendar {
-  readonly #zones = new TimeZones();
-
   readonly #compile = memoizeByString(
     (key) => {
       const [duration, schedule = ""] = key.split("|");
@@ -93,7 +91,7 @@ export class WindowCalendar {
 
   #evaluate(window: DeploymentWindow, atMs: number): EvaluatedWindow {
     const compiled = this.#compile(`${window.durationMs}|${window.schedule}`);
-    const offset = this.#zones.offsetAt(window.timeZone ?? "UTC", atMs);
+    const offset = offsetAt(window.timeZone ?? "UTC", atMs);
     return { window, ...stateAt(compiled, offset, atMs) };
   }
 
