@@ -137,9 +137,8 @@ export async function listJobs(
 ): Promise<readonly Json[]> {
   const query = new URLSearchParams({ ...filter, per_page: "100" });
   const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
-  const pages: (readonly Json[])[] = [];
   const action = `read the status of commit ${commit}`;
-  for await (const page of readPages(http, { path, action })) pages.push(page);
+  const pages = await Array.fromAsync(readPages(http, { path, action }));
   return pages.flat().toSorted((a, b) => (numberAt(b, "id") ?? 0) - (numberAt(a, "id") ?? 0));
 }
 

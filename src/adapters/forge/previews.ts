@@ -88,9 +88,7 @@ export class PreviewApi implements PreviewForge {
     const { pullsPath, openQuery, pageSizeParameter, parse } = this.#api;
     const path = `${pullsPath}?${openQuery.replace(/&\w+$/, "")}&${pageSizeParameter}=100`;
     const request = { path, action: "list pull requests", needsAll: true };
-    const pages: PullRequestFields[][] = [];
-    for await (const page of readPages(this.#http, request)) pages.push(page.map(parse));
-    return pages;
+    return Array.fromAsync(readPages(this.#http, request), (page) => page.map(parse));
   }
 
   #incomplete(cause: string): ForgeError {

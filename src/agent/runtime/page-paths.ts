@@ -2,7 +2,7 @@
 
 export function stackPath(name: string, tab?: string): string {
   // `encodeURIComponent` throws on a lone surrogate.
-  const path = `/stacks/${encodeURIComponent(name.replaceAll(/\p{Cs}/gu, "\uFFFD"))}`;
+  const path = `/stacks/${encodeURIComponent(name.toWellFormed())}`;
   return tab === undefined ? path : `${path}?tab=${tab}`;
 }
 

@@ -55,8 +55,7 @@ export class WatchLineCache {
   ): Buffer | undefined {
     if (this.#change !== change) this.#lines.clear();
     this.#change = change;
-    const lines = this.#lines.get(resource) ?? new Map<string, Buffer>();
-    this.#lines.set(resource, lines);
+    const lines = this.#lines.getOrInsertComputed(resource, () => new Map());
     const line = lines.get(formatKey) ?? serialize();
     if (line !== undefined) lines.set(formatKey, line);
     return line;

@@ -61,10 +61,8 @@ export class HelmApiServer implements ClusterConnection {
   /** Whether the first run has gone on to its pinned copies. */
   #isRepeating = false;
   readonly #responsesByPath = new Map<string, JsonObject | undefined>();
-  startReplay: () => void = () => undefined;
-  readonly #replayStarted = new Promise<void>((resolve) => {
-    this.startReplay = resolve;
-  });
+  readonly #replayStart = Promise.withResolvers<void>();
+  readonly startReplay: () => void = this.#replayStart.resolve;
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
   /**
    * A random path prefix that keeps out other local processes. A bearer token would not work,
@@ -158,7 +156,7 @@ export class HelmApiServer implements ClusterConnection {
     request: LookupRequest,
     isReplay: boolean,
   ): Promise<JsonObject | undefined> {
-    if (isReplay && !this.#isRepeating) await this.#replayStarted;
+    if (isReplay && !this.#isRepeating) await this.#replayStart.promise;
     if (isReplay || this.#isRepeating) return this.#responsesByPath.get(path);
     const { apiVersion, kind, name } = request;
     const objects = await this.#options.lookups.read(request);

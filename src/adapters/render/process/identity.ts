@@ -21,8 +21,7 @@ export async function identifyPrograms(
   programs: readonly Program[],
   variables: EnvironmentVariables,
 ): Promise<string> {
-  const known = identities.get(variables) ?? new Map<Program, Promise<string>>();
-  identities.set(variables, known);
+  const known = identities.getOrInsertComputed(variables, () => new Map());
   const results = programs.map(async (program) => {
     const identity = known.get(program) ?? identify(program, variables);
     known.set(program, identity);
@@ -33,8 +32,7 @@ export async function identifyPrograms(
 
 /** The output of `<program> version --short`. It is empty if the command fails, and only then asked again. */
 export async function readProgramVersion(path: string, host: Host, where: string): Promise<string> {
-  const known = versions.get(host.variables) ?? new Map<string, Promise<string>>();
-  versions.set(host.variables, known);
+  const known = versions.getOrInsertComputed(host.variables, () => new Map());
   const earlier = known.get(path);
   // The error of another stack's attempt would name that stack's file.
   const version = earlier && (await earlier.catch(() => ""));

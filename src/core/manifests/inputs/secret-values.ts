@@ -213,7 +213,7 @@ function encodingsOf(secret: string): readonly string[] {
   const encoded = base64Of(secret);
   const bytes = decodeBase64Bytes(encoded) ?? "";
   // `encodeURIComponent` rejects lone surrogates, and leaves five reserved characters as they are.
-  const inUrl = encodeURIComponent(secret.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replaceAll(
+  const inUrl = encodeURIComponent(secret.toWellFormed()).replaceAll(
     /[!'()*]/g,
     (character) => `%${character.charCodeAt(0).toString(16)}`,
   );

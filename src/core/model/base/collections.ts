@@ -62,7 +62,7 @@ export class Index<Item, Key = string> {
   }
 
   add(key: Key, item: Item): void {
-    this.#sets.set(key, (this.#sets.get(key) ?? new Set<Item>()).add(item));
+    this.#sets.getOrInsertComputed(key, () => new Set()).add(item);
   }
 
   /** @returns whether the item was there. */

@@ -37,22 +37,22 @@ function toJsonWithComma(item: unknown): string {
 
 /** The base64 of a string's UTF-8 bytes. Lone surrogates become U+FFFD. */
 export function base64Of(text: string): string {
-  if (!/[\u0080-\uffff]/.test(text)) return btoa(text);
-  return btoa(Array.from(UTF8.encode(text), (byte) => String.fromCharCode(byte)).join(""));
+  return /[\u0080-\uffff]/.test(text) ? UTF8.encode(text).toBase64() : btoa(text);
 }
 
 /** Decodes base64 to one character per byte. Returns `undefined` for invalid base64. */
 export function decodeBase64Bytes(encoded: string): string | undefined {
-  return encoded.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(encoded)
-    ? atob(encoded)
-    : undefined;
+  return isBase64(encoded) ? atob(encoded) : undefined;
 }
 
 /** Decodes base64 as UTF-8. Returns `undefined` for invalid base64. */
 export function decodeBase64Utf8(encoded: string): string | undefined {
-  const bytes = decodeBase64Bytes(encoded);
-  if (bytes === undefined) return undefined;
-  return decodeUtf8(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+  return isBase64(encoded) ? decodeUtf8(Uint8Array.fromBase64(encoded)) : undefined;
+}
+
+/** The standard decoders also accept white space and missing padding. */
+function isBase64(text: string): boolean {
+  return text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text);
 }
 
 /** Invalid bytes become U+FFFD. */
