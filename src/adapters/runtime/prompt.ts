@@ -19,7 +19,7 @@ async function ask(
   stop: AbortSignal,
 ): Promise<string | undefined> {
   // Without raw mode, Ctrl-C stays a signal, and so stops the command instead of choosing the default.
-  const lines = createInterface({ input: stdin, output: stderr, terminal: false });
+  using lines = createInterface({ input: stdin, output: stderr, terminal: false });
   const closed = new AbortController();
   lines.once("close", () => closed.abort());
   const signal = AbortSignal.any([stop, closed.signal, AbortSignal.timeout(ANSWER_MS)]);
@@ -27,7 +27,5 @@ async function ask(
     return await lines.question(prompt, { signal });
   } catch {
     return undefined;
-  } finally {
-    lines.close();
   }
 }

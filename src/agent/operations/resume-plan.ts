@@ -41,12 +41,8 @@ export async function planResume(root: Reconciler, signal: AbortSignal): Promise
   async function recordChild(child: StackConfig): Promise<Declarations | undefined> {
     childCount += 1;
     if (signal.aborted || childCount > PLANNED_CHILDREN_MAX) return undefined;
-    const stack = new Reconciler(root.setup.readOnlySetupOf(child), new StackRegistry());
-    try {
-      return await record(stack);
-    } finally {
-      await stack.close();
-    }
+    await using stack = new Reconciler(root.setup.readOnlySetupOf(child), new StackRegistry());
+    return await record(stack);
   }
   const tree = await resolveTree(
     {

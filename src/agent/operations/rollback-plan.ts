@@ -56,13 +56,9 @@ export async function planDescendantRollbacks(
     const rollback = unplanned.get(child.name);
     if (rollback === undefined || signal.aborted) return undefined;
     unplanned.delete(child.name);
-    const stack = new Reconciler(setup.readOnlySetupOf(child), new StackRegistry());
-    try {
-      onPlan(child.name, await planRollback(stack, rollback));
-      return stack.source.active?.declarations;
-    } finally {
-      await stack.close();
-    }
+    await using stack = new Reconciler(setup.readOnlySetupOf(child), new StackRegistry());
+    onPlan(child.name, await planRollback(stack, rollback));
+    return stack.source.active?.declarations;
   }
   await resolveTree(
     {

@@ -385,6 +385,10 @@ export class Reconciler {
     await (this.#closing ??= this.#close());
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
   async #close(): Promise<void> {
     const { ports } = this.setup;
     this.cache.close();
@@ -596,11 +600,7 @@ export async function planReadOnly<Result>(
   read: (outcome: PassOutcome) => Result | Promise<Result>,
   overrides?: Overrides,
 ): Promise<Result> {
-  const stack = new Reconciler(setup, new StackRegistry(), overrides);
-  try {
-    await stack.source.fetch();
-    return await read(await stack.pass({ isPreview: true }));
-  } finally {
-    await stack.close();
-  }
+  await using stack = new Reconciler(setup, new StackRegistry(), overrides);
+  await stack.source.fetch();
+  return await read(await stack.pass({ isPreview: true }));
 }

@@ -90,42 +90,38 @@ export async function openStackActions(
   const queue = pLimit(LIMITS.concurrency);
   async function act(request: ActionRequest, mayReach: ReachCheck): Promise<ActionResult> {
     const stacks = await findActionStacks(replica, request, { config, context });
-    const stack = stacks.open(request.stack);
-    try {
-      const run = { stack, request, mayReach, replica, stacks, config, context };
-      const { command: options } = request;
-      const asCommand = options && {
-        ...run,
-        options,
-        checkReach: checkReach.bind(undefined, run),
-        readPlans: readPlans.bind(undefined, run),
-        suspend: suspendAsUser.bind(undefined, run),
-      };
-      const result =
-        (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
-      if (result.outcome === "done") {
-        const { verb, user, reason, object, end } = request;
-        const fields = { stack: request.stack, verb, user, reason };
-        context.log.info("a user acted on the status page", fields);
-        // The action has taken effect, so a failure here must not be reported as its own.
-        await recordAction(stack, {
-          verb,
-          user,
-          reason,
-          object,
-          end,
-          approved: result.approved,
-          approvedChange: result.approvedChange,
-          at: formatTime(context.now()),
-        }).catch((error: unknown) => {
-          if (!(error instanceof ClusterError)) throw error;
-          context.log.warn(`cannot record who acted: ${error.message}`, fields);
-        });
-      }
-      return mask.apply(result);
-    } finally {
-      await stack.close();
+    await using stack = stacks.open(request.stack);
+    const run = { stack, request, mayReach, replica, stacks, config, context };
+    const { command: options } = request;
+    const asCommand = options && {
+      ...run,
+      options,
+      checkReach: checkReach.bind(undefined, run),
+      readPlans: readPlans.bind(undefined, run),
+      suspend: suspendAsUser.bind(undefined, run),
+    };
+    const result =
+      (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
+    if (result.outcome === "done") {
+      const { verb, user, reason, object, end } = request;
+      const fields = { stack: request.stack, verb, user, reason };
+      context.log.info("a user acted on the status page", fields);
+      // The action has taken effect, so a failure here must not be reported as its own.
+      await recordAction(stack, {
+        verb,
+        user,
+        reason,
+        object,
+        end,
+        approved: result.approved,
+        approvedChange: result.approvedChange,
+        at: formatTime(context.now()),
+      }).catch((error: unknown) => {
+        if (!(error instanceof ClusterError)) throw error;
+        context.log.warn(`cannot record who acted: ${error.message}`, fields);
+      });
     }
+    return mask.apply(result);
   }
   return async (request, mayReach) => {
     if (queue.pendingCount >= LIMITS.queued) {
@@ -387,13 +383,9 @@ async function checkResume(run: ActionRun): Promise<ActionResult | undefined> {
   if (!(await mayReach([]))) return { outcome: "denied", message: "" };
   const request = { ...run.request, verb: "resume" } as const;
   const stacks = await findActionStacks(run.replica, request, run);
-  const stack = stacks.open(request.stack);
-  try {
-    const rollback = parseRollback((await stack.state.read()).content.rollback);
-    return await checkReach({ ...run, stack, stacks, request, mayReach }, rollback?.to ?? "tip");
-  } finally {
-    await stack.close();
-  }
+  await using stack = stacks.open(request.stack);
+  const rollback = parseRollback((await stack.state.read()).content.rollback);
+  return await checkReach({ ...run, stack, stacks, request, mayReach }, rollback?.to ?? "tip");
 }
 
 /** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */

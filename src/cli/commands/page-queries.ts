@@ -204,17 +204,6 @@ function openBeside(setup: StackSetup, config: StackConfig, readsGit = false): R
   return new Reconciler({ ...own, config }, new StackRegistry());
 }
 
-async function withStack<Result>(
-  stack: Reconciler,
-  use: (stack: Reconciler) => Promise<Result>,
-): Promise<Parsed<Result>> {
-  try {
-    return { ok: true, value: await use(stack) };
-  } finally {
-    await stack.close();
-  }
-}
-
 const QUERIES: {
   [Name in StackQueryName]: (run: QueryRun) => Promise<Parsed<QueryAnswers[Name]>>;
 } = {
@@ -312,14 +301,14 @@ const QUERIES: {
 
   async "rollback-progress"({ parameters: { since, to }, setupOf }) {
     const setup = setupOf();
-    return withStack(openBeside(setup, setup.config), async (stack) =>
-      checkRollback(stack, { since, to }),
-    );
+    await using stack = openBeside(setup, setup.config);
+    return { ok: true, value: await checkRollback(stack, { since, to }) };
   },
 
   async "sync-progress"(run) {
     const setup = run.setupOf();
-    return withStack(openBeside(setup, setup.config, true), async (stack) => checkSync(stack, run));
+    await using stack = openBeside(setup, setup.config, true);
+    return { ok: true, value: await checkSync(stack, run) };
   },
 };
 

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { mkdtempDisposable, readdir, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
@@ -39,13 +39,10 @@ export async function withPlatform<Result>(
   work: (platform: Platform) => Promise<Result>,
 ): Promise<Result> {
   if (published !== undefined) return serve(published, "kube-prometheus-stack", "podinfo", work);
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-bench-generated-"));
-  try {
-    await writeCharts(folder);
-    return await serve(folder, LARGEST_CHART, SMALL_CHART, work);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "lockstep-bench-generated-"));
+  const folder = temporary.path;
+  await writeCharts(folder);
+  return await serve(folder, LARGEST_CHART, SMALL_CHART, work);
 }
 
 async function serve<Result>(

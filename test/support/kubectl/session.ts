@@ -1,4 +1,4 @@
-import { cp, mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
+import { cp, mkdir, mkdtempDisposable, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type KubeAddress, KubeClient } from "../cluster/kube-client.ts";
@@ -29,25 +29,22 @@ export async function runSession(
   steps: readonly Step[],
   { program, cluster, namespace, names }: SessionTargets,
 ): Promise<readonly (readonly string[])[]> {
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-kubectl-session-"));
-  try {
-    const context = {
-      folder,
-      path: `${await linkProgram(folder, program.path)}:/usr/local/bin:/usr/bin:/bin`,
-      kubeconfig: await writeKubeconfig(join(folder, "kubeconfig"), { ...cluster, namespace }),
-      names,
-    };
-    await cp(FILES, folder, { recursive: true });
-    await mkdir(join(folder, TEMPORARY_FOLDER));
-    await ensureNamespace(cluster, namespace);
-    const outputs: (readonly string[])[] = [];
-    for (const { command } of steps) {
-      outputs.push(await runStep(command, context));
-    }
-    return outputs;
-  } finally {
-    await rm(folder, { recursive: true, force: true });
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "lockstep-kubectl-session-"));
+  const folder = temporary.path;
+  const context = {
+    folder,
+    path: `${await linkProgram(folder, program.path)}:/usr/local/bin:/usr/bin:/bin`,
+    kubeconfig: await writeKubeconfig(join(folder, "kubeconfig"), { ...cluster, namespace }),
+    names,
+  };
+  await cp(FILES, folder, { recursive: true });
+  await mkdir(join(folder, TEMPORARY_FOLDER));
+  await ensureNamespace(cluster, namespace);
+  const outputs: (readonly string[])[] = [];
+  for (const { command } of steps) {
+    outputs.push(await runStep(command, context));
   }
+  return outputs;
 }
 
 /** Creates the namespace if it is missing, with a service account so that pods can run. */

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { cronSchedule } from "../../../src/adapters/clock/cron-schedule.ts";
@@ -60,25 +60,22 @@ export async function runState(seed: number, user: TestUser): Promise<StateResul
   const suffix = randomBytes(4).toString("hex");
   const namespace = `plan-${seed}-${suffix}`;
   const state = generateState(seed, namespace);
-  const folder = await mkdtemp(join(tmpdir(), "lockstep-plan-"));
-  try {
-    const repository = await makeRepository(join(folder, "repository.git"));
-    const { config } = state;
-    const agentNamespace = `agent-${seed}-${suffix}`;
-    const setup = {
-      name: `s-${suffix}`,
-      namespace,
-      agentNamespace,
-      repository,
-      folder,
-      config,
-      user,
-    };
-    await prepare(state, setup);
-    return await planAndPass(state, setup);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  await using temporary = await mkdtempDisposable(join(tmpdir(), "lockstep-plan-"));
+  const folder = temporary.path;
+  const repository = await makeRepository(join(folder, "repository.git"));
+  const { config } = state;
+  const agentNamespace = `agent-${seed}-${suffix}`;
+  const setup = {
+    name: `s-${suffix}`,
+    namespace,
+    agentNamespace,
+    repository,
+    folder,
+    config,
+    user,
+  };
+  await prepare(state, setup);
+  return await planAndPass(state, setup);
 }
 
 /** Creates the objects that exist before the stack does. */

@@ -32,16 +32,13 @@ export async function runAnalysisOnce(
   const limiter = new CheckLimiter();
   const findings = await pLimit(OPEN_STACKS_MAX).map(stacks, async (stack) => {
     const opened = await context.openStack(config, stack, {}, { stacks: stacksAtTip });
-    const options = { setup: opened.stack.setup, limiter, signal: context.signal };
-    try {
-      return await Promise.all(
-        (stack.gates.analysis ?? []).map(async (check) =>
-          toFinding(stack, check, await runCheck(check, options)),
-        ),
-      );
-    } finally {
-      await opened.stack.close();
-    }
+    await using reconciler = opened.stack;
+    const options = { setup: reconciler.setup, limiter, signal: context.signal };
+    return await Promise.all(
+      (stack.gates.analysis ?? []).map(async (check) =>
+        toFinding(stack, check, await runCheck(check, options)),
+      ),
+    );
   });
   return findings.flat();
 }

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -26,15 +26,12 @@ export class Renderer {
   render(tree: string, namespace: string): Content | undefined {
     const id = `${namespace} ${tree}`;
     if (!this.#contentByTree.has(id)) {
-      const folder = mkdtempSync(join(tmpdir(), "lockstep-judge-"));
-      try {
-        const input = execFileSync("git", ["-C", this.#repository, "archive", tree]);
-        execFileSync("tar", ["-x", "-C", folder], { input });
-        const objects = this.#renderFolder(folder, namespace)?.map(normalize);
-        this.#contentByTree.set(id, objects && new Map(objects.map((each) => [keyOf(each), each])));
-      } finally {
-        rmSync(folder, { recursive: true });
-      }
+      using temporary = mkdtempDisposableSync(join(tmpdir(), "lockstep-judge-"));
+      const folder = temporary.path;
+      const input = execFileSync("git", ["-C", this.#repository, "archive", tree]);
+      execFileSync("tar", ["-x", "-C", folder], { input });
+      const objects = this.#renderFolder(folder, namespace)?.map(normalize);
+      this.#contentByTree.set(id, objects && new Map(objects.map((each) => [keyOf(each), each])));
     }
     return this.#contentByTree.get(id);
   }

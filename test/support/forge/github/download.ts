@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { extractSync } from "tar";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
@@ -25,18 +25,15 @@ export function installGitHubDescription(): void {
   if (isDescriptionInstalled()) return;
   process.stderr.write(`Installing a part of ${PACKAGE.name} into ${ENVIRONMENT.cacheDir}\n`);
   mkdirSync(ENVIRONMENT.cacheDir, { recursive: true });
-  const folder = mkdtempSync(join(ENVIRONMENT.cacheDir, "download-"));
-  try {
-    const members = PRODUCTS.map((product) => `package/generated/${product}.json`);
-    extractSync({ file: downloadTarball(folder), cwd: folder, strip: 2 }, members);
-    for (const product of PRODUCTS) {
-      const file = join(folder, `${product}.json`);
-      writeFileSync(file, JSON.stringify(selectNeeded(JSON.parse(readFileSync(file, "utf8")))));
-      mkdirSync(dirname(descriptionFile(product)), { recursive: true });
-      renameSync(file, descriptionFile(product));
-    }
-  } finally {
-    rmSync(folder, { recursive: true });
+  using temporary = mkdtempDisposableSync(join(ENVIRONMENT.cacheDir, "download-"));
+  const folder = temporary.path;
+  const members = PRODUCTS.map((product) => `package/generated/${product}.json`);
+  extractSync({ file: downloadTarball(folder), cwd: folder, strip: 2 }, members);
+  for (const product of PRODUCTS) {
+    const file = join(folder, `${product}.json`);
+    writeFileSync(file, JSON.stringify(selectNeeded(JSON.parse(readFileSync(file, "utf8")))));
+    mkdirSync(dirname(descriptionFile(product)), { recursive: true });
+    renameSync(file, descriptionFile(product));
   }
 }
 
