@@ -11,7 +11,6 @@ const V8_FLAGS = [
   "--always-sparkplug",
   "--min-semi-space-size=32",
   "--max-semi-space-size=64",
-  ...(process.versions.node.startsWith("20.") ? ["--interrupt-budget=1000000"] : []),
 ];
 
 const SETUP_FILES = ["test/support/runner/file-cost.ts", "test/support/runner/property-seed.ts"];

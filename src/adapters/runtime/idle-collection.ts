@@ -86,7 +86,7 @@ export function collectWhenIdle(nodeVersion: string): void {
     nowMs: () => performance.now(),
     workMs: () => performance.eventLoopUtilization().active,
     sizeBytes: measureOldGeneration,
-    collect: (what) => compactHeap(what, nodeVersion),
+    collect: compactHeap,
   });
   running = collection;
   setInterval(() => collection.check(), CHECK_MS).unref();
@@ -99,17 +99,11 @@ function measureOldGeneration(): number {
     .reduce((sum, { space_size: size }) => sum + size, getHeapStatistics().external_memory);
 }
 
-/**
- * Node 22 and later keep the pages that a compaction has emptied, so the process would grow. They release them in a
- * collection of last resort, which Node 20 does not offer.
- */
-function compactHeap(what: Collected, nodeVersion: string): void {
-  const isNode20 = nodeVersion.startsWith("20.");
-  const flags = isNode20 ? ["expose-gc", "compact-on-every-full-gc"] : ["expose-gc"];
+/** V8 keeps the pages that a compaction has emptied, and releases them only in a collection of last resort. */
+function compactHeap(what: Collected): void {
+  const flags = ["expose-gc"];
   if (what === "garbage and code") flags.push("stress-flush-code");
   setFlagsFromString(flags.map((flag) => `--${flag}`).join(" "));
-  runInNewContext(
-    isNode20 ? "gc()" : "gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })",
-  );
+  runInNewContext("gc({ type: 'major', execution: 'sync', flavor: 'last-resort' })");
   setFlagsFromString(flags.map((flag) => `--no-${flag}`).join(" "));
 }

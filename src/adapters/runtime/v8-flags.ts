@@ -23,15 +23,9 @@ const CPU_FLAGS = [
   "--no-turbo-inlining",
   // Baseline code is cheap to compile, and runs until a function is optimized.
   "--always-sparkplug",
+  // Optimizes a function only after about twice the usual work. Waiting much longer slows the first plan of a large stack.
+  "--invocation-count-for-turbofan=6000",
 ];
-
-/**
- * Optimizes a function only after about twice the usual work. Waiting much longer slows the first
- * plan of a large stack. Node 21 replaced the flag.
- */
-function flagForLateOptimization(major: number): string {
-  return major < 21 ? "--interrupt-budget=250000" : "--invocation-count-for-turbofan=6000";
-}
 
 export function acceptsV8Flags(nodeVersion: string): boolean {
   return Number.parseInt(nodeVersion, 10) <= NEWEST_TESTED_NODE;
@@ -43,6 +37,5 @@ export function acceptsV8Flags(nodeVersion: string): boolean {
  */
 export function tuneV8(nodeVersion: string): void {
   if (!acceptsV8Flags(nodeVersion)) return;
-  const major = Number.parseInt(nodeVersion, 10);
-  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS, flagForLateOptimization(major)].join(" "));
+  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS].join(" "));
 }

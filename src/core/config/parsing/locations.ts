@@ -216,7 +216,7 @@ function sortKeyOf(where: string): number {
 /**
  * Whether YAML text nests deeper than `depthMax` collections. Call this before `parseDocument`,
  * which recurses: if V8 runs out of stack while compiling a regular expression, it aborts the
- * process without an exception (seen with 2,000 open brackets on Node 20).
+ * process without an exception (seen with 2,000 open brackets).
  */
 function isNestedTooDeep(text: string, depthMax: number): boolean {
   const parser = new Parser();
