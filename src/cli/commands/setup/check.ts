@@ -36,7 +36,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";
 import { runAnalysisOnce } from "./analysis.ts";
-import { type StacksByRef, withStacksByRef } from "./commits.ts";
+import { StacksByRef } from "./commits.ts";
 import { findOpenDefaults, type OpenDefault } from "./open-defaults.ts";
 import {
   adaptToWorkstation,
@@ -85,9 +85,8 @@ export async function checkSetup(
   if (!configured.ok && !config.stacks.some(declaresChildren)) {
     return showValidationErrors(command, configured.problems, commandContext);
   }
-  const result = await withStacksByRef(config, commandContext, async (stacksByRef) =>
-    checkAll(command, stacksByRef),
-  );
+  await using stacksByRef = new StacksByRef(config, commandContext);
+  const result = await checkAll(command, stacksByRef);
   if (!result.ok) return showValidationErrors(command, result.problems, commandContext);
   const { checks, openDefaults } = result.value;
   showDocument(command, result.value, commandContext, (_, { palette }) =>
@@ -254,14 +253,13 @@ export async function findMissingRights(
   const inspector = await context.inspect(config);
   const user = await findInstalledAccount(config, inspector);
   if (user === undefined) return [];
-  const findings = await withStacksByRef(config, context, async (stacksByRef) => {
-    const contents: StackContent[] = [];
-    for (const stack of (await stacksByRef.list([])).filter(({ name }) => names.includes(name))) {
-      const result = await readStackContents(stack, [], stacksByRef);
-      if (result.ok) contents.push(...result.value);
-    }
-    return checkPermissions({ user, isSelf: false, refs: [] }, contents, stacksByRef);
-  });
+  await using stacksByRef = new StacksByRef(config, context);
+  const contents: StackContent[] = [];
+  for (const stack of (await stacksByRef.list([])).filter(({ name }) => names.includes(name))) {
+    const result = await readStackContents(stack, [], stacksByRef);
+    if (result.ok) contents.push(...result.value);
+  }
+  const findings = await checkPermissions({ user, isSelf: false, refs: [] }, contents, stacksByRef);
   const failed = findings.filter(({ result }) => result === "failed");
   for (const { code, message } of failed) {
     if (code !== undefined) context.log.warn(`the agent's rights are not checked: ${message}`);

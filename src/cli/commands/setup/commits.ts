@@ -12,22 +12,9 @@ import {
 } from "../../context/children/declared.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 
-export async function withStacksByRef<Result>(
-  config: AgentConfig,
-  context: CommandContext,
-  use: (stacksByRef: StacksByRef) => Promise<Result>,
-): Promise<Result> {
-  const stacksByRef = new StacksByRef(config, context);
-  try {
-    return await use(stacksByRef);
-  } finally {
-    await stacksByRef.close();
-  }
-}
-
 /**
  * Looks up stacks by Git ref for `check` and `install`, since each ref may declare different child
- * stacks. Results are cached until `close`.
+ * stacks. Results are cached until it is disposed.
  */
 export class StacksByRef {
   readonly config: AgentConfig;
@@ -92,7 +79,7 @@ export class StacksByRef {
     return uniqueBy(stacks, ({ name }) => name);
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     for (const result of await Promise.allSettled(this.#declaredByRef.values())) {
       if (result.status === "fulfilled") await result.value.close();
     }

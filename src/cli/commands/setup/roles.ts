@@ -8,7 +8,7 @@ import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommandContext } from "../../context/command-context.ts";
-import { type StacksByRef, withStacksByRef } from "./commits.ts";
+import { StacksByRef } from "./commits.ts";
 import { hasInstallation, readUnlessAwaitingOutput, withInstallation } from "./self-management.ts";
 import {
   findApiResources,
@@ -110,22 +110,21 @@ export async function deriveRoles(
   const stacks = config.stacks.map(
     (each): StackConfig => (switching.includes(each) ? { ...each, mode: "enforce" } : each),
   );
-  return withStacksByRef({ ...config, stacks }, context, async (stacksByRef) => {
-    const needs = await readNeeds(request.refs, stacksByRef);
-    if (!needs.ok) return needs;
-    const { rules, mayGrant } = await deriveRules(needs.value, request, stacksByRef);
-    const notes = [
-      ...switching.map(
-        ({ name }) => `Stack ${name} only observes, but gets the roles that lockstep switch needs.`,
-      ),
-      ...needs.value.notes,
-      mayGrant &&
-        "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
-      request.revokesClusterRights &&
-        "This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.",
-    ].filter((note) => note !== false);
-    return { ok: true, value: { rules, namespaces: namespacesOf(rules), notes } };
-  });
+  await using stacksByRef = new StacksByRef({ ...config, stacks }, context);
+  const needs = await readNeeds(request.refs, stacksByRef);
+  if (!needs.ok) return needs;
+  const { rules, mayGrant } = await deriveRules(needs.value, request, stacksByRef);
+  const notes = [
+    ...switching.map(
+      ({ name }) => `Stack ${name} only observes, but gets the roles that lockstep switch needs.`,
+    ),
+    ...needs.value.notes,
+    mayGrant &&
+      "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
+    request.revokesClusterRights &&
+      "This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.",
+  ].filter((note) => note !== false);
+  return { ok: true, value: { rules, namespaces: namespacesOf(rules), notes } };
 }
 
 export function namespacesOf(rules: Roles["rules"]): readonly string[] {
