@@ -1,7 +1,7 @@
 import { availableParallelism } from "node:os";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { COMPILE_CACHE_ENV } from "./test/support/runner/compile-cache.ts";
 import { CostReporter } from "./test/support/runner/cost-reporter.ts";
-import { nativeModules } from "./test/support/runner/native-modules.ts";
 import { SummaryReporter } from "./test/support/runner/summary-reporter.ts";
 
 // Tests run thousands of functions briefly, on values of many shapes. With its defaults, V8 spends up to a third of
@@ -20,7 +20,6 @@ type TestOptions = NonNullable<TestProjectInlineConfiguration["test"]>;
 /** Vitest runs one `group` at a time. All projects of a group need the same number of workers. */
 function project(group: number, options: TestOptions): TestProjectInlineConfiguration {
   return {
-    plugins: [nativeModules()],
     test: {
       sequence: { groupOrder: group },
       maxWorkers: availableParallelism(),
@@ -32,9 +31,12 @@ function project(group: number, options: TestOptions): TestProjectInlineConfigur
       expect: { poll: { timeout: 15_000 } },
       // No test mocks a module, and importing the sources again for each file takes longer than most tests.
       isolate: false,
+      // Node.js runs the TypeScript itself. Vite's loader slows down every call across modules, to support mocking.
+      experimental: { viteModuleRunner: false, nodeLoader: false },
       // Concurrent tests spend most of their time waiting for pods and child processes.
       maxConcurrency: 10,
       ...options,
+      env: { ...COMPILE_CACHE_ENV, ...options.env },
     },
   };
 }

@@ -1,14 +1,13 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { COMPILE_CACHE_ENV } from "../runner/compile-cache.ts";
 
 /** The built program. */
 export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
 const TIMEOUT_MS = 110_000;
 /** Turning off V8's optimizer saves a fifth of the CPU time of such a short-lived process. */
 const V8_FLAGS = ["--no-opt"];
-/** Node's arguments that run `MAIN` with a bytecode cache. */
-const CACHED_MAIN = ["--experimental-vm-modules", join(import.meta.dirname, "cached-start.js")];
 
 export interface LockstepOptions {
   /** The working directory, where `agent.config.yaml` is looked for. */
@@ -16,7 +15,7 @@ export interface LockstepOptions {
   /** The entry point of another build. */
   readonly main?: string;
   readonly timeoutMs?: number;
-  /** Extra environment variables. By default there is only PATH. */
+  /** Extra environment variables. By default there are only PATH and the compile cache. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -60,10 +59,9 @@ export function spawnLockstep(
   args: readonly string[],
   { folder, env = {}, main = MAIN, timeoutMs = TIMEOUT_MS }: LockstepOptions,
 ): RunningLockstep {
-  const program = main === MAIN ? CACHED_MAIN : [main];
-  const child = spawn(process.execPath, [...V8_FLAGS, ...program, ...args], {
+  const child = spawn(process.execPath, [...V8_FLAGS, main, ...args], {
     cwd: folder,
-    env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...env },
+    env: { PATH: "/usr/local/bin:/usr/bin:/bin", ...COMPILE_CACHE_ENV, ...env },
     stdio: ["ignore", "pipe", "pipe"],
     timeout: timeoutMs,
     killSignal: "SIGKILL",
