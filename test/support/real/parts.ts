@@ -1,6 +1,6 @@
 import { installGitHubDescription } from "../forge/github/download.ts";
 import { installPrograms } from "./programs.ts";
-import { RELEASES, releaseArchivePath } from "./release-builds.ts";
+import { buildRelease, LAST_RELEASE } from "./release-builds.ts";
 
 // `npm run test:setup`: fills the cache folder with what `npm run test:real` needs, and lists everything
 // that is still missing.
@@ -11,9 +11,9 @@ try {
   missing.push(`GitHub's API description could not be installed: ${String(error)}`);
 }
 try {
-  for (const release of RELEASES) releaseArchivePath(release);
+  buildRelease(LAST_RELEASE);
 } catch (error) {
-  missing.push(`an earlier release could not be built, which needs a full clone: ${String(error)}`);
+  missing.push(`the last release could not be built, which needs a full clone: ${String(error)}`);
 }
 if (missing.length > 0) {
   process.stderr.write(`The real test suites cannot run:\n- ${missing.join("\n- ")}\n`);
