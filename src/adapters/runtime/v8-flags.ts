@@ -23,7 +23,8 @@ const CPU_FLAGS = [
   "--no-turbo-inlining",
   // Baseline code is cheap to compile, and runs until a function is optimized.
   "--always-sparkplug",
-  // Optimizes a function only after about twice the usual work. Waiting much longer slows the first plan of a large stack.
+  // Optimizes a function only after about twice the usual work. Waiting much longer slows the first plan of a
+  // large stack.
   "--invocation-count-for-turbofan=6000",
 ];
 

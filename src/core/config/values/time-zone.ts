@@ -37,7 +37,10 @@ function unlessOutOfRange<Value>(create: () => Value): Value | undefined {
   }
 }
 
-/** A valid zone's offset at `atMs`. Its `untilMs` is the next change, but at most a week away. */
+/**
+ * A valid zone's offset at `atMs`. Its `untilMs` is the next change, but at most a week away, which limits the search
+ * for a window's next start.
+ */
 export function offsetAt(zone: string, atMs: number): Offset {
   const time = Temporal.Instant.fromEpochMilliseconds(Math.floor(atMs)).toZonedDateTimeISO(zone);
   const changeMs = time.getTimeZoneTransition("next")?.epochMilliseconds ?? Infinity;
