@@ -126,10 +126,14 @@ async function formatInSteps(registry: Registry): Promise<string> {
  */
 const LOOP_SAMPLE_MS = { default: 10, actual: 100 };
 
+/** The same for the event loop's utilization, whose default of 100 ms also keeps an idle agent awake. */
+const UTILIZATION_SAMPLE_MS = 5_000;
+
 function registerProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({
     register: registry,
     eventLoopMonitoringPrecision: LOOP_SAMPLE_MS.actual,
+    eventLoopUtilizationTimeout: UTILIZATION_SAMPLE_MS,
   });
   // Each lag sample includes the sampling interval. Subtract the excess over the default interval,
   // so that alerts see the usual values.
