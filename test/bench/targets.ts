@@ -1,22 +1,22 @@
 import type { ApplicationRow, Figure, PlatformRow, SmallRow } from "./rows.ts";
 
-/** The limit for a figure, or for its ratio to that of release `069eb07`. */
+/** The limit for a figure, or for its ratio to that of the last release, which `npm run test:setup` builds. */
 export type Target = { readonly max: number } | { readonly ratioMax: number };
 
 const NO_WORSE = { ratioMax: 1.1 };
 
 export const PLATFORM_TARGETS: Partial<Record<PlatformRow, Target>> = {
   sync: NO_WORSE,
-  "sync-cpu": { ratioMax: 0.85 },
+  "sync-cpu": NO_WORSE,
   unreadable: { max: 0 },
   block: { max: 250 },
   "revert-busy": { max: 1_000 },
-  anonymous: { ratioMax: 0.8 },
-  rest: { ratioMax: 0.65 },
+  anonymous: NO_WORSE,
+  rest: NO_WORSE,
   commit: NO_WORSE,
   "commit-cpu": NO_WORSE,
   "restart-revert": NO_WORSE,
-  "restart-cpu": { ratioMax: 0.5 },
+  "restart-cpu": NO_WORSE,
   "restart-helm": { max: 0 },
   "new-api-revert": NO_WORSE,
   "new-api-cpu": NO_WORSE,
@@ -42,7 +42,7 @@ export const SMALL_TARGETS: Record<SmallRow, Target> = {
 };
 
 export const APPLICATION_TARGETS: Partial<Record<ApplicationRow, Target>> = {
-  tree: { ratioMax: 1 },
+  tree: NO_WORSE,
   block: { max: 250 },
   "revert-busy": { max: 1_000 },
 };

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { beforeAll, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../src/core/model/object/json.ts";
 import { stackDocument } from "../support/agent/child-stacks.ts";
+import { LAST_RELEASE } from "../support/real/release-builds.ts";
 import {
-  EARLIER_RELEASE,
   earlierAgentImage,
   extractEarlierRelease,
   IMAGES,
@@ -66,7 +66,7 @@ function release(version: string, hookSeconds: number) {
   };
 }
 
-test(`an upgrade from two replicas of ${EARLIER_RELEASE} in mid-hook reruns no hook and restarts no pod, and the new agents fail no request in a rolling update`, async (context) => {
+test(`an upgrade from two replicas of ${LAST_RELEASE} in mid-hook reruns no hook and restarts no pod, and the new agents fail no request in a rolling update`, async (context) => {
   const { expect } = context;
   const scenario = await openScenario("earlier", context);
   const { agentNamespace, cluster, namespace, repository, source } = scenario;

@@ -2,18 +2,16 @@ import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ENVIRONMENT } from "../../support/real/environment.ts";
+import { LAST_RELEASE } from "../../support/real/release-builds.ts";
 import { run } from "../../support/real/run.ts";
 import { cached } from "./cache.ts";
 import { buildImage, engineInputs, saveImage } from "./engine.ts";
 
 export const ROOT = join(import.meta.dirname, "../../..");
 
-/** The release from which an upgrade is tested. */
-export const EARLIER_RELEASE = "069eb07";
-
 export const IMAGES = {
   agent: "registry.example/lockstep:test",
-  earlierAgent: `registry.example/lockstep:${EARLIER_RELEASE}`,
+  earlierAgent: `registry.example/lockstep:${LAST_RELEASE}`,
   gitServer: "registry.example/git-server:test",
 };
 
@@ -29,9 +27,9 @@ export async function agentImage(): Promise<string> {
   return cached("agent", inputs, async (path) => buildImage(ROOT, IMAGES.agent, path));
 }
 
-/** An archive with the image of the earlier release, built from Git history with its own Dockerfile. */
+/** An archive with the image of the last release, built from Git history with its own Dockerfile and lock file. */
 export async function earlierAgentImage(): Promise<string> {
-  return cached("earlier-agent", [...engineInputs(), EARLIER_RELEASE], async (path) => {
+  return cached("earlier-agent", [...engineInputs(), LAST_RELEASE], async (path) => {
     // If the build is interrupted, the next one removes this folder from the cache.
     const folder = await mkdtemp(`${path}-source-`);
     try {
@@ -45,7 +43,7 @@ export async function earlierAgentImage(): Promise<string> {
 
 export async function extractEarlierRelease(folder: string, path: string): Promise<void> {
   const archive = join(folder, "source.tar");
-  await run(["git", "archive", "--output", archive, EARLIER_RELEASE, path], { cwd: ROOT });
+  await run(["git", "archive", "--output", archive, LAST_RELEASE, path], { cwd: ROOT });
   await run(["tar", "-xf", archive], { cwd: folder });
 }
 

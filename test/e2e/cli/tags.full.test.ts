@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { openGiteaAgent } from "../../support/cli/gitea-agent.ts";
-import { useReleases } from "../../support/cli/releases.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, isFinalPodDelete } from "../../support/cluster/audit-log.ts";
@@ -10,10 +9,6 @@ import { runKubectl } from "../../support/kubectl/user-command.ts";
 import { deployment } from "../../support/manifests/kube-manifests.ts";
 import { fromSecret, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
-
-/** The last release that ordered a revert only by comparing versions. */
-const RELEASE = "069eb07";
-const mainOf = useReleases();
 
 const [A, B] = ["sha-9f2c1de", "sha-04be7aa"];
 
@@ -39,7 +34,7 @@ function shop(tag: string) {
   };
 }
 
-/** `RELEASE` did not compare these, so their build numbers could be out of order. */
+/** Their build numbers are unrelated. */
 function tools(build: number) {
   return {
     "queue.json": app("queue", `1.4.0.${build}`),
@@ -63,19 +58,19 @@ async function eventsSince(mark, namespace: string): Promise<readonly string[]> 
 describeReal("Tags that are not semver", () => {
   const gitea = useGitea();
 
-  test(`an upgrade from ${RELEASE} restarts and holds nothing, and then reverts its release in order`, async () => {
+  test("a restarted agent restarts and holds nothing, and then reverts a release in order", async () => {
     const login = secret("login", { a: "one" });
     login.metadata.labels = { "lockstep.dev/watched-by": "lockstep" };
     const files = { ...shop(A), ...tools(17), "login.json": JSON.stringify(login) };
-    const agent = await openGiteaAgent(gitea(), { files, main: mainOf(RELEASE) });
+    const agent = await openGiteaAgent(gitea(), { files });
     const { namespace } = agent;
     await agent.commit(shop(B));
     await agent.stop();
 
-    const upgrade = await auditMark();
+    const restart = await auditMark();
     await agent.start();
     await agent.commit({ "README.md": "unrelated" });
-    expect(await eventsSince(upgrade, namespace)).toEqual([]);
+    expect(await eventsSince(restart, namespace)).toEqual([]);
 
     const revert = await auditMark();
     await agent.commit(shop(A));

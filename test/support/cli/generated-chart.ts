@@ -2,7 +2,7 @@ import { objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
 import { pathWith } from "../real/programs.ts";
-import { lockstep, MAIN } from "./run-lockstep.ts";
+import { lockstep } from "./run-lockstep.ts";
 import type { Workspace } from "./workspace.ts";
 
 /** Templates in which `V` is the value `host`, and `R` a random string. */
@@ -61,11 +61,10 @@ spec:
 `,
 };
 
-/** Runs a command with Helm on the `PATH`. `main` is the entry point of the version to run. */
-export async function runWithHelm({ folder }: Workspace, line: string, main = MAIN) {
+/** Runs a command with Helm on the `PATH`. */
+export async function runWithHelm({ folder }: Workspace, line: string) {
   const { code, stdout, stderr } = await lockstep(line.split(" "), {
     folder,
-    main,
     env: { PATH: pathWith("helm") },
   });
   return { code, output: stdout + stderr };

@@ -16,7 +16,7 @@ import { addressIn } from "../manifests/kube-manifests.ts";
 import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
-import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
+import { lockstep, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { openWorkspace } from "./workspace.ts";
 
 export const ADOPT_BRANCH = "lockstep/test/shop-adopt";
@@ -27,8 +27,6 @@ type StackFiles = Readonly<Record<string, string>>;
 
 interface GiteaAgentOptions {
   readonly files: StackFiles;
-  /** The entry point of the build that generates the roles and starts first. */
-  readonly main?: string;
   /** Further settings of the stack. */
   readonly stack?: JsonObject;
   /** The value of `reports.every`. */
@@ -43,7 +41,7 @@ export type GiteaAgent = Awaited<ReturnType<typeof openGiteaAgent>>;
  */
 export async function openGiteaAgent(
   fixture: GiteaFixture,
-  { files, main = MAIN, stack = {}, every = "1s" }: GiteaAgentOptions,
+  { files, stack = {}, every = "1s" }: GiteaAgentOptions,
 ) {
   const { admin: owner, url, api } = fixture.gitea;
   const repository = await fixture.makeRepository();
@@ -62,9 +60,9 @@ export async function openGiteaAgent(
     await agent?.exited;
   }
   /** Like a rescheduled pod, each start has an empty work directory. */
-  async function start(program = MAIN): Promise<void> {
+  async function start(): Promise<void> {
     await rm(workDir, { recursive: true, force: true });
-    agent = spawnLockstep(["run"], { folder, env, main: program, timeoutMs: 0 });
+    agent = spawnLockstep(["run"], { folder, env, timeoutMs: 0 });
   }
   async function until<Value>(what: string, check: () => Promise<Value | undefined | false>) {
     return eventually(what, check, { timeoutMs: 60_000 }).catch(async (error) => {
@@ -106,8 +104,7 @@ export async function openGiteaAgent(
   }
 
   const pullRequest = { forge: "gitea", api, repository, tokenEnv: "TOKEN" };
-  // Earlier releases reject `safeNames`.
-  const reports = { every, pullRequest, ...(main === MAIN && { safeNames: ["colour"] }) };
+  const reports = { every, pullRequest, safeNames: ["colour"] };
   const config = {
     agent: { workDir },
     source: {
@@ -120,14 +117,14 @@ export async function openGiteaAgent(
   };
   await push(files);
   await workspace.configure(config);
-  const roles = await lockstep(["install"], { folder, env, main });
+  const roles = await lockstep(["install"], { folder, env });
   expect(roles).toMatchObject({ code: 0 });
   await runKubectl(["apply", "-f", "-"], { input: roles.stdout });
   const token = (await runKubectl(["-n", agentNamespace, "create", "token", "lockstep"])).trim();
   const kubeconfig = join(folder, "agent.kubeconfig");
   await writeKubeconfig(kubeconfig, { ...realCluster(), token });
   await workspace.configure({ ...config, cluster: { kubeconfig } });
-  await start(main);
+  await start();
   await untilInSync();
 
   return {
@@ -140,7 +137,7 @@ export async function openGiteaAgent(
     untilInSync,
     listPullRequests,
     /** Runs another command of the CLI. */
-    run: async (...args: string[]) => lockstep(args, { folder, env, main }),
+    run: async (...args: string[]) => lockstep(args, { folder, env }),
     /** The statuses on the page, by name. */
     async statuses() {
       const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();

@@ -11,7 +11,7 @@ import { pathWith } from "../real/programs.ts";
 import { writeKubeconfig } from "../real/write-kubeconfig.ts";
 import { eventually } from "../runner/eventually.ts";
 import { startRoundRobin } from "../web/round-robin.ts";
-import { lockstep, MAIN, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
+import { lockstep, type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";
 import { type ConfigChange, openWorkspace, type Workspace } from "./workspace.ts";
 
 type AgentChange = ConfigChange & { readonly env?: Readonly<Record<string, string>> };
@@ -73,8 +73,8 @@ export async function openInstalledAgent(
     for (const each of agents) each.signal(signal);
     await Promise.all(agents.map(async ({ exited }) => exited));
   }
-  async function run(commandLine: string, main = MAIN) {
-    return lockstep(commandLine.split(" "), { folder, env, main });
+  async function run(commandLine: string) {
+    return lockstep(commandLine.split(" "), { folder, env });
   }
   async function until(what: string, check: () => Promise<boolean>): Promise<void> {
     await eventually(what, check, { timeoutMs: 40_000 }).catch(async (error) => {
@@ -102,9 +102,9 @@ export async function openInstalledAgent(
       const index = agents.findIndex((each) => each.output().includes("is on standby"));
       return pagePorts[index] && `http://127.0.0.1:${pagePorts[index]}`;
     },
-    /** Grants the roles that this build generates, and returns the agent's token. */
-    async install(main = MAIN): Promise<string> {
-      const roles = await run("install", main);
+    /** Grants the roles that `lockstep install` generates, and returns the agent's token. */
+    async install(): Promise<string> {
+      const roles = await run("install");
       expect(roles).toMatchObject({ code: 0 });
       expect(await kubectl(["apply", "-f", "-"], { input: roles.stdout })).toMatchObject({
         code: 0,
@@ -115,11 +115,11 @@ export async function openInstalledAgent(
       await writeKubeconfig(kubeconfig, { ...realCluster(), token });
       return token;
     },
-    async restart(main = MAIN): Promise<void> {
+    async restart(): Promise<void> {
       await stop();
       await rm(workDir, { recursive: true, force: true });
       agents = files.map((file) =>
-        spawnLockstep(["run", "--config", file], { folder, env, main, timeoutMs: 0 }),
+        spawnLockstep(["run", "--config", file], { folder, env, timeoutMs: 0 }),
       );
     },
     setGitDown(isDown: boolean): void {

@@ -13,12 +13,12 @@ const RBAC = join(import.meta.dirname, "../../../manifests-example/agent/rbac.ya
  *
  * @returns the path of the ServiceAccount's kubeconfig.
  */
-export async function grantShippedRoles(workspace: Workspace, file = RBAC): Promise<string> {
+export async function grantShippedRoles(workspace: Workspace): Promise<string> {
   const { agentNamespace, namespace, folder } = workspace;
   await createNamespace(agentNamespace);
   const metadata = { name: "lockstep", namespace: agentNamespace };
   await admin().create({ apiVersion: "v1", kind: "ServiceAccount", metadata });
-  const shippedYaml = await readFile(file, "utf8");
+  const shippedYaml = await readFile(RBAC, "utf8");
   const input = shippedYaml
     .replaceAll("lockstep-system", agentNamespace)
     .replaceAll(/\b(name|namespace): shop$/gm, `$1: ${namespace}`)

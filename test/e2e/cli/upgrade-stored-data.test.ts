@@ -1,0 +1,189 @@
+import { join } from "node:path";
+import { describe, type TestContext, test } from "vitest";
+import { type JsonObject, listAt, textAt, valueAt } from "../../../src/core/model/object/json.ts";
+import { lockstep, spawnLockstep } from "../../support/cli/run-lockstep.ts";
+import { useGitea } from "../../support/forge/use-gitea.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import type { Gitea } from "../../support/real/start-gitea.ts";
+import { editValue, keyOf, listObjects, summarize } from "../../support/releases/cluster-objects.ts";
+import { listRecordings, type Recording, readRecording } from "../../support/releases/recording.ts";
+import { encodeState, restoreForge, startCluster } from "../../support/releases/replay.ts";
+import { embeddedConfigOf, NAMESPACE, secret } from "../../support/releases/shop.ts";
+import { openSite } from "../../support/releases/site.ts";
+import { eventually } from "../../support/runner/eventually.ts";
+
+const REPORT_BRANCH = "lockstep/test/shop";
+const PROPOSAL_BRANCH = "lockstep/test/shop-adopt";
+
+/**
+ * What an upgrade must leave alone, by `Kind/name`. A deleted object, a restarted pod and a hook that ran
+ * again each change the uids.
+ */
+function essenceOf(objects: readonly JsonObject[]) {
+  const entries = objects.map((each) => {
+    const essence = {
+      uid: textAt(each, "metadata", "uid"),
+      isDeleted: valueAt(each, "metadata", "deletionTimestamp") !== undefined,
+      template: valueAt(each, "spec", "template"),
+      data: valueAt(each, "data"),
+    };
+    return [keyOf(each), essence] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+function inNamespace(objects: readonly JsonObject[], namespace: string): readonly JsonObject[] {
+  return objects.filter((each) => textAt(each, "metadata", "namespace") === namespace);
+}
+
+/** Restores a release's repository, and runs the current code against it. */
+async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished }: TestContext) {
+  const cleanup = new AsyncDisposableStack();
+  onTestFinished(async () => cleanup.disposeAsync());
+  const release = name.slice(name.indexOf("-") + 1);
+  const recording = await readRecording(name);
+  const site = cleanup.use(await openSite(release, gitea));
+  await restoreForge(site, recording);
+  const options = { folder: site.folder, env: { ...site.env, PATH: pathWith("helm", "kustomize") } };
+  let agent: ReturnType<typeof spawnLockstep> | undefined;
+
+  async function stop(): Promise<void> {
+    agent?.signal("SIGTERM");
+    await agent?.exited;
+  }
+  async function until(what: string, check: () => Promise<boolean>): Promise<void> {
+    await eventually(what, check, { timeoutMs: 40_000 }).catch((error) => {
+      throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
+    });
+  }
+  return {
+    release,
+    recording,
+    site,
+    until,
+    stop,
+    startCluster: async (workDir: string, state: Buffer | string) =>
+      cleanup.use(await startCluster(join(site.folder, workDir), state)).client,
+    start(): void {
+      agent = spawnLockstep(["run"], { ...options, timeoutMs: 0 });
+      cleanup.defer(stop);
+    },
+    /** Runs a command, and returns the stacks of its JSON output. */
+    async read(command: string): Promise<readonly JsonObject[]> {
+      const { stdout, stderr } = await lockstep([command, "-o", "json"], options);
+      expect(stdout, stderr).toContain('"stacks"');
+      return JSON.parse(stdout).stacks;
+    },
+    /** Waits until each of these stacks has finished a pass with this commit as the tip. */
+    async untilSeen(stacks: readonly string[], commit: string): Promise<void> {
+      await until(`every stack has seen ${commit}`, async () => {
+        const statuses = await site.statuses();
+        return stacks.every((each) => {
+          const { tip, revision, reconciling } = statuses[each] ?? {};
+          return (tip ?? revision) === commit && reconciling !== true;
+        });
+      });
+    },
+  };
+}
+
+/** The objects that a plan would write or delete, as `action id`. */
+function listPlannedWrites(stacks: readonly JsonObject[]): readonly string[] {
+  return stacks
+    .flatMap((stack) => [...listAt(stack, "objects"), ...listAt(stack, "orphans")])
+    .filter((each) => listAt(each, "writes").length > 0)
+    .map((each) => `${textAt(each, "action")} ${textAt(each, "id")}`);
+}
+
+/** The rollback and the suspension of each stack, without what a later version may add. */
+function pausesOf(stacks: Readonly<Record<string, Recording["output"][string] | JsonObject>>) {
+  const entries = Object.entries(stacks).map(([name, { rollback, suspended }]) => {
+    const pauses = {
+      rollback: rollback && ["to", "from", "since", "reason"].map((key) => textAt(rollback, key)),
+      suspended: textAt(suspended, "reason"),
+    };
+    return [name, pauses] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+describe("the stored data of", () => {
+  const fixture = useGitea();
+
+  test.for(listRecordings())(
+    "%s opens: nothing is deleted, restarted or run again, and all goes on where it was",
+    async (name, context) => {
+      const { expect } = context;
+      const upgrade = await openUpgrade(name, fixture().gitea, context);
+      const { recording, site } = upgrade;
+      const cluster = await upgrade.startCluster(".", encodeState(recording.objects));
+      await site.configure(recording.config);
+      const recorded = inNamespace(recording.objects, NAMESPACE);
+      const stacks = Object.keys(recording.output);
+      const reportTip = (await git(site.clone, ["rev-parse", REPORT_BRANCH])).trim();
+      async function live(): Promise<readonly JsonObject[]> {
+        return listObjects(cluster, NAMESPACE);
+      }
+
+      const plan = await upgrade.read("plan");
+      expect(plan.map((each) => each["name"])).toEqual(expect.arrayContaining(stacks));
+      expect(plan.flatMap((each) => listAt(each, "problems"))).toEqual([]);
+      expect(listPlannedWrites(plan)).toEqual([]);
+
+      upgrade.start();
+      await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
+      expect(essenceOf(await live())).toEqual(essenceOf(recorded));
+      expect(pausesOf(await site.statuses())).toEqual(pausesOf(recording.output));
+      for (const { name: stack, rollouts } of await upgrade.read("history")) {
+        const { history } = recording.output[String(stack)] ?? {};
+        if (history !== undefined) expect(rollouts, `history of ${stack}`).toMatchObject(history);
+      }
+
+      // An edit joins the open pull request, unless it was declined in the closed one.
+      await editValue(cluster, "declined", "4712");
+      await editValue(cluster, "later", "4713");
+      await upgrade.until("the edit is proposed and reported", async () => {
+        await site.fetch();
+        const report = await git(site.clone, ["show", `${REPORT_BRANCH}:drift-reports/test/shop.md`]);
+        const pullRequests = await site.pullRequests();
+        return report.includes("4713") && pullRequests.some(({ body }) => body.includes("4713"));
+      });
+      await site.fetch();
+      expect(await site.pullRequests()).toMatchObject([{ state: "closed" }, { state: "open" }]);
+      expect(await git(site.clone, ["diff", "--name-only", `main...${PROPOSAL_BRANCH}`])).toBe(
+        "shop/later.yaml\nshop/pending.yaml\n",
+      );
+      expect(await git(site.clone, ["rev-list", REPORT_BRANCH])).toContain(reportTip);
+
+      // The inventory, the digests of Secrets and the generated values still work.
+      const hasChart = stacks.includes("chart");
+      const next = await site.commit("Change the shop and the chart", {
+        "shop/login.yaml": secret("third-password"),
+        "shop/declined.yaml": null,
+        ...(hasChart && { "chart/values.yaml": "level: 3\n" }),
+      });
+      await upgrade.untilSeen(stacks, next);
+      await upgrade.until("the commit is rolled out", async () => {
+        const { shop, chart } = await site.statuses();
+        const pods = (await live()).map(keyOf).filter((key) => key.startsWith("Pod/web-"));
+        const isRestarted = pods.length === 1 && !recorded.map(keyOf).includes(pods[0] ?? "");
+        return isRestarted && shop?.inSync === true && (!hasChart || chart?.inSync === true);
+      });
+      const { "ConfigMap/declined": _, ...values } = summarize(recorded);
+      expect(summarize(await live())).toEqual({ ...values, ...(hasChart && { "ConfigMap/level": "3" }) });
+      const kept = recorded.filter((each) => /^(Secret\/generated|Pod\/store-)/.test(keyOf(each)));
+      expect(essenceOf(await live())).toMatchObject(essenceOf(kept));
+
+      // The embedded cluster's state file comes from a run of its own.
+      await upgrade.stop();
+      const embedded = await upgrade.startCluster("embedded", recording.embeddedState);
+      await site.configure(embeddedConfigOf(upgrade.release));
+      const before = essenceOf(await listObjects(embedded, "default"));
+      expect(Object.keys(before)).toContainEqual(expect.stringMatching(/^Pod\/web-/));
+      for (const { uid } of Object.values(before)) expect(recording.embeddedState).toContain(uid);
+      expect(await upgrade.read("sync")).toMatchObject([{ inSync: true }]);
+      expect(essenceOf(await listObjects(embedded, "default"))).toEqual(before);
+    },
+  );
+});
