@@ -4,11 +4,7 @@ import { beforeAll, test } from "vitest";
 import { type JsonObject, listAt, textAt } from "../../src/core/model/object/json.ts";
 import { stackDocument } from "../support/agent/child-stacks.ts";
 import { LAST_RELEASE } from "../support/real/release-builds.ts";
-import {
-  earlierAgentImage,
-  extractEarlierRelease,
-  IMAGES,
-} from "./images/built-images.ts";
+import { earlierAgentImage, extractEarlierRelease, IMAGES } from "./images/built-images.ts";
 import { BUILD_TIMEOUT_MS } from "./images/engine.ts";
 import { shopImage } from "./images/small-images.ts";
 import { isReady, until } from "./support/cluster.ts";

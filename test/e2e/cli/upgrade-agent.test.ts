@@ -2,9 +2,19 @@ import { copyFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { isJsonList, numberAt, textAt } from "../../../src/core/model/object/json.ts";
-import { lockstep, MAIN, type RunningLockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
+import {
+  lockstep,
+  MAIN,
+  type RunningLockstep,
+  startLockstep,
+} from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
-import { type AuditEntry, auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
+import {
+  type AuditEntry,
+  auditMark,
+  auditSince,
+  summarizeEntry,
+} from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
 import type { GiteaFixture } from "../../support/forge/forge-fixture.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
@@ -86,6 +96,7 @@ async function openInstallation(fixture: GiteaFixture) {
   // The old agent would reload `agent.config.yaml` when it is changed for the new one.
   await copyFile(join(folder, "agent.config.yaml"), join(folder, "old.yaml"));
 
+  let { pageUrl } = workspace;
   const agents: RunningLockstep[] = [];
   function start(main: string, file: string): RunningLockstep {
     const agent = startLockstep(["run", "--config", file], { folder, env, main });
@@ -93,8 +104,10 @@ async function openInstallation(fixture: GiteaFixture) {
     return agent;
   }
   async function until(what: string, check: () => Promise<boolean> | boolean): Promise<void> {
-    await eventually(what, check, { timeoutMs: 60_000 }).catch((error) => {
-      throw new Error([error.message, ...agents.map((each) => each.output().slice(-3000))].join("\n"));
+    await eventually(what, check, { timeoutMs: 20_000 }).catch((error) => {
+      throw new Error(
+        [error.message, ...agents.map((each) => each.output().slice(-3000))].join("\n"),
+      );
     });
   }
   async function readFile(branch: string, path: string): Promise<string> {
@@ -120,16 +133,19 @@ async function openInstallation(fixture: GiteaFixture) {
       const address = { ...realCluster(), token: account.trim() };
       const kubeconfig = await writeKubeconfig(join(folder, "agent.kubeconfig"), address);
       const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+      pageUrl = `http://${page}`;
       const agent = { page, probes, workDir: "new" };
       await workspace.configure({ ...config, agent, cluster: { kubeconfig } });
       return start(MAIN, "agent.config.yaml");
     },
     commit: async (files: Readonly<Record<string, string>>) =>
       forge.commitFiles(repository, { branch: "main", files }),
-    untilInSync: async (agent: RunningLockstep, commit: string) =>
-      until("the commit is rolled out", () =>
-        agent.output().includes(`in sync at ${commit.slice(0, 7)}`),
-      ),
+    /** Waits until the page of the agent that started last shows this commit. */
+    untilInSync: async (commit: string) =>
+      until("the commit is rolled out", async () => {
+        const { stacks } = await (await fetch(`${pageUrl}/status.json`)).json();
+        return stacks[0].inSync && stacks[0].revision === commit;
+      }),
     pullRequests: async () =>
       (await list("pulls?state=all")).map(
         (each) => `#${numberAt(each, "number")} ${textAt(each, "state")}`,
@@ -185,7 +201,11 @@ describeReal(`a rolling update from ${LAST_RELEASE}`, () => {
     /** Edits the ConfigMap by hand, and waits until the pull request and the report show it. */
     async function edit(key: string, value: string): Promise<void> {
       const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
-      await admin().patch(ref, { merge: { data: { [key]: value } } }, { fieldManager: "kubectl-edit" });
+      await admin().patch(
+        ref,
+        { merge: { data: { [key]: value } } },
+        { fieldManager: "kubectl-edit" },
+      );
       await shop.until(
         `${key} is proposed and reported`,
         async () =>
@@ -202,7 +222,7 @@ describeReal(`a rolling update from ${LAST_RELEASE}`, () => {
 
     const firstCommit = await shop.commit(CHART);
     const oldAgent = shop.startOld();
-    await shop.untilInSync(oldAgent, firstCommit);
+    await shop.untilInSync(firstCommit);
     const before = await observe(namespace);
     expect(before).toEqual({
       pods: [expect.any(String)],
@@ -214,13 +234,14 @@ describeReal(`a rolling update from ${LAST_RELEASE}`, () => {
     const newAgent = await shop.startNew();
     await shop.until("the new agent stands by", () => newAgent.output().includes("is on standby"));
     await edit("workers", "4711");
-    await shop.untilInSync(oldAgent, await shop.commit({ "notes.txt": "Outside the stack.\n" }));
+    await shop.untilInSync(await shop.commit({ "notes.txt": "Outside the stack.\n" }));
     expect(await shop.plan()).toMatchObject({ code: 0 });
     const reportCommits = await shop.reportCommits();
     const statuses = await fixture().statusesOf(shop.repository, firstCommit);
 
+    // The commit arrives during the handover.
     oldAgent.signal("SIGTERM");
-    await shop.untilInSync(newAgent, await shop.commit({ "notes.txt": "Still outside.\n" }));
+    await shop.untilInSync(await shop.commit({ "notes.txt": "Still outside.\n" }));
     expect(await oldAgent.exited).toMatchObject({ code: 0 });
     expect(await writesOfNew()).toEqual([]);
     expect(await observe(namespace)).toEqual(before);
@@ -228,11 +249,10 @@ describeReal(`a rolling update from ${LAST_RELEASE}`, () => {
 
     // A change of the stack runs its upgrade hook once, and leaves everything else as it is.
     const extra = { "shop/templates/extra.yaml": configMap("extra", "1") };
-    await shop.untilInSync(newAgent, await shop.commit(extra));
-    expect((await writesOfNew()).filter((each) => !each.startsWith("delete jobs/migrate "))).toEqual([
-      "patch jobs/migrate 201",
-      "patch configmaps/extra 201",
-    ]);
+    await shop.untilInSync(await shop.commit(extra));
+    expect(
+      (await writesOfNew()).filter((each) => !each.startsWith("delete jobs/migrate ")),
+    ).toEqual(["patch jobs/migrate 201", "patch configmaps/extra 201"]);
 
     await edit("retries", "4712");
     expect(await observe(namespace)).toEqual({ ...before, jobs: [expect.any(String)] });

@@ -6,10 +6,15 @@ import { useGitea } from "../../support/forge/use-gitea.ts";
 import { git } from "../../support/git/git-repository.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import type { Gitea } from "../../support/real/start-gitea.ts";
-import { editValue, keyOf, listObjects, summarize } from "../../support/releases/cluster-objects.ts";
+import {
+  editValue,
+  keyOf,
+  listObjects,
+  summarize,
+} from "../../support/releases/cluster-objects.ts";
 import { listRecordings, type Recording, readRecording } from "../../support/releases/recording.ts";
 import { encodeState, restoreForge, startCluster } from "../../support/releases/replay.ts";
-import { embeddedConfigOf, NAMESPACE, secret } from "../../support/releases/shop.ts";
+import { deployment, embeddedConfigOf, NAMESPACE, secret } from "../../support/releases/shop.ts";
 import { openSite } from "../../support/releases/site.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
@@ -45,7 +50,10 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
   const recording = await readRecording(name);
   const site = cleanup.use(await openSite(release, gitea));
   await restoreForge(site, recording);
-  const options = { folder: site.folder, env: { ...site.env, PATH: pathWith("helm", "kustomize") } };
+  const options = {
+    folder: site.folder,
+    env: { ...site.env, PATH: pathWith("helm", "kustomize") },
+  };
   let agent: ReturnType<typeof spawnLockstep> | undefined;
 
   async function stop(): Promise<void> {
@@ -53,7 +61,7 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
     await agent?.exited;
   }
   async function until(what: string, check: () => Promise<boolean>): Promise<void> {
-    await eventually(what, check, { timeoutMs: 40_000 }).catch((error) => {
+    await eventually(what, check, { timeoutMs: 10_000 }).catch((error) => {
       throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
     });
   }
@@ -88,20 +96,25 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
   };
 }
 
-/** The objects that a plan would write or delete, as `action id`. */
+/**
+ * The objects that a plan would write or delete, as `action id`. A stack that is rolled back is left out,
+ * because its plan is for the time after the rollback.
+ */
 function listPlannedWrites(stacks: readonly JsonObject[]): readonly string[] {
   return stacks
+    .filter((stack) => stack["rolledBackTo"] === undefined)
     .flatMap((stack) => [...listAt(stack, "objects"), ...listAt(stack, "orphans")])
     .filter((each) => listAt(each, "writes").length > 0)
     .map((each) => `${textAt(each, "action")} ${textAt(each, "id")}`);
 }
 
-/** The rollback and the suspension of each stack, without what a later version may add. */
-function pausesOf(stacks: Readonly<Record<string, Recording["output"][string] | JsonObject>>) {
-  const entries = Object.entries(stacks).map(([name, { rollback, suspended }]) => {
+/** The rollbacks and suspensions that a release showed, without the fields that a later one may change. */
+function pausesOf({ output }: Recording) {
+  const entries = Object.entries(output).map(([name, { rollback, suspended }]) => {
+    const { to, from, since, reason } = rollback ?? {};
     const pauses = {
-      rollback: rollback && ["to", "from", "since", "reason"].map((key) => textAt(rollback, key)),
-      suspended: textAt(suspended, "reason"),
+      ...(rollback && { rollback: { to, from, since, reason } }),
+      ...(suspended && { suspended }),
     };
     return [name, pauses] as const;
   });
@@ -134,7 +147,7 @@ describe("the stored data of", () => {
       upgrade.start();
       await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
       expect(essenceOf(await live())).toEqual(essenceOf(recorded));
-      expect(pausesOf(await site.statuses())).toEqual(pausesOf(recording.output));
+      expect(await site.statuses()).toMatchObject(pausesOf(recording));
       for (const { name: stack, rollouts } of await upgrade.read("history")) {
         const { history } = recording.output[String(stack)] ?? {};
         if (history !== undefined) expect(rollouts, `history of ${stack}`).toMatchObject(history);
@@ -145,7 +158,10 @@ describe("the stored data of", () => {
       await editValue(cluster, "later", "4713");
       await upgrade.until("the edit is proposed and reported", async () => {
         await site.fetch();
-        const report = await git(site.clone, ["show", `${REPORT_BRANCH}:drift-reports/test/shop.md`]);
+        const report = await git(site.clone, [
+          "show",
+          `${REPORT_BRANCH}:drift-reports/test/shop.md`,
+        ]);
         const pullRequests = await site.pullRequests();
         return report.includes("4713") && pullRequests.some(({ body }) => body.includes("4713"));
       });
@@ -156,22 +172,31 @@ describe("the stored data of", () => {
       );
       expect(await git(site.clone, ["rev-list", REPORT_BRANCH])).toContain(reportTip);
 
-      // The inventory, the digests of Secrets and the generated values still work.
+      // The inventory, the digests of Secrets and the generated values still work, and a fix ends the
+      // failed rollout. The rollbacks and the suspension outlast the commit.
       const hasChart = stacks.includes("chart");
-      const next = await site.commit("Change the shop and the chart", {
+      const next = await site.commit("Change the shop and the chart, and fix db", {
+        "held/db.yaml": deployment("db", "2.0.1"),
         "shop/login.yaml": secret("third-password"),
         "shop/declined.yaml": null,
         ...(hasChart && { "chart/values.yaml": "level: 3\n" }),
       });
+      const changed = ["shop", "held", ...(hasChart ? ["chart"] : [])];
       await upgrade.untilSeen(stacks, next);
       await upgrade.until("the commit is rolled out", async () => {
-        const { shop, chart } = await site.statuses();
+        const statuses = await site.statuses();
         const pods = (await live()).map(keyOf).filter((key) => key.startsWith("Pod/web-"));
         const isRestarted = pods.length === 1 && !recorded.map(keyOf).includes(pods[0] ?? "");
-        return isRestarted && shop?.inSync === true && (!hasChart || chart?.inSync === true);
+        return isRestarted && changed.every((each) => statuses[each]?.inSync === true);
       });
       const { "ConfigMap/declined": _, ...values } = summarize(recorded);
-      expect(summarize(await live())).toEqual({ ...values, ...(hasChart && { "ConfigMap/level": "3" }) });
+      expect(summarize(await live())).toEqual({
+        ...values,
+        "Deployment/db": "db:2.0.1",
+        "Deployment/api": "api:2.0.0",
+        ...(hasChart && { "ConfigMap/level": "3" }),
+      });
+      expect(await site.statuses()).toMatchObject(pausesOf(recording));
       const kept = recorded.filter((each) => /^(Secret\/generated|Pod\/store-)/.test(keyOf(each)));
       expect(essenceOf(await live())).toMatchObject(essenceOf(kept));
 

@@ -55,10 +55,14 @@ let log = "";
 
 function start(line: string, commit = release) {
   const helm = commit === release && hasHelm4 ? "helm" : "helm3";
-  const child = spawn(process.execPath, ["--import", HOSTNAME_PATCH, mainOfRelease(commit), ...line.split(" ")], {
-    cwd: site.folder,
-    env: { ...site.env, PATH: pathWith(helm, "kustomize") },
-  });
+  const child = spawn(
+    process.execPath,
+    ["--import", HOSTNAME_PATCH, mainOfRelease(commit), ...line.split(" ")],
+    {
+      cwd: site.folder,
+      env: { ...site.env, PATH: pathWith(helm, "kustomize") },
+    },
+  );
   cleanup.defer(() => void child.kill("SIGKILL"));
   let stdout = "";
   child.stdout.on("data", (chunk) => {

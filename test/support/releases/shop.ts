@@ -145,7 +145,10 @@ export function configOf(release: string, abilities: Abilities): JsonObject {
     return { name, namespace: NAMESPACE, source, schedule: "* * * * * *", ...settings };
   }
   const pullRequest = { forge: "gitea", api: `${FORGE_URL}/api/v1`, repository, tokenEnv: "TOKEN" };
-  const charts = [stack("chart", hasHelmRecords ? { helm: { record: true } } : {}), stack("carried")];
+  const charts = [
+    stack("chart", hasHelmRecords ? { helm: { record: true } } : {}),
+    stack("carried"),
+  ];
   const later = [
     stack("undone", { onFailure: { rollback: true, after: "1s" } }),
     stack("parent", { children: { from: ["lockstep"] } }),

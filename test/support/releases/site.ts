@@ -81,7 +81,12 @@ export async function openSite(release: string, gitea: Gitea) {
         .toSorted((a, b) => a.number - b.number);
     },
     async openPullRequest({ head, title, body }: PullRequest): Promise<void> {
-      await admin.request("POST", `/repos/${repository}/pulls`, { base: "main", head, title, body });
+      await admin.request("POST", `/repos/${repository}/pulls`, {
+        base: "main",
+        head,
+        title,
+        body,
+      });
     },
     async closePullRequest(number: number): Promise<void> {
       await admin.request("PATCH", `/repos/${repository}/pulls/${number}`, { state: "closed" });
