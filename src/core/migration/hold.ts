@@ -19,7 +19,7 @@ export function withUpgradeHold(data: StateData): StateData {
   return {
     ...data,
     ...withUnseenInputs(data, from !== undefined),
-    upgrade: JSON.stringify({ from: from || undefined, hold }),
+    upgrade: from || hold ? JSON.stringify({ from: from || undefined, hold }) : "",
   };
 }
 

@@ -5,5 +5,6 @@ import { recordIn, type StateData } from "./state-data.ts";
  * commit, which is no change in Git.
  */
 export function toVersion4(data: StateData): StateData {
+  if (!data["revision"]) return data;
   return { ...data, upgrade: JSON.stringify({ ...recordIn(data, "upgrade"), mayMove: true }) };
 }

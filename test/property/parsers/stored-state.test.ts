@@ -1,3 +1,4 @@
+import { parseLogins } from "../../../src/core/plan/inventory/stored-logins.ts";
 import { parseAnnouncement } from "../../../src/core/plan/model/announcement.ts";
 // Data that Lockstep writes and reads back, and that anyone may edit in between: the state
 // ConfigMap, the inputs Secret, the report branch and comments on pull requests.
@@ -255,6 +256,12 @@ describeParser("an upgrade of the agent", {
     from: "a",
     hold: { commit: "b", only: [ID], released: [ID], refused: [], done: [ID], differing: [] },
   }),
+});
+
+describeParser("the repositories that a tenant keeps credentials for", {
+  parse: parseLogins,
+  write: JSON.stringify,
+  samples: jsonSamples({ at: "a", repositories: ["https://git.example/base"] }),
 });
 
 describeParser("a failed rollout", {

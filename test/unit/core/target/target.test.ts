@@ -25,7 +25,6 @@ function choose(changes = {}) {
     rollouts: [],
     parent: undefined,
     window: { kind: "open" },
-    upgrade: { pin: undefined },
     tip: { commit: "new", state: "valid" },
     hasRollbackChanged: false,
     awaitsParentCommit: false,
@@ -84,11 +83,6 @@ test.each([
     "pinned old reached all deciding",
   ],
   [
-    "an upgrade of the agent",
-    { upgrade: { pin: OLD }, pinned: PINNED },
-    "pinned old reached all behind",
-  ],
-  [
     "the parent's rollback",
     { parent: { rolledBackAt: "2026", rollback: ROLLBACK } },
     "tip new reached all behind",
@@ -130,7 +124,6 @@ test.each([
   ],
   [{ window: undefined, rollback: { ...ROLLBACK, seen: { isHeld: true } } }, { type: "window" }],
   [{ window: HELD }, { type: "pinned", cause: "window", at: OLD }],
-  [{ upgrade: undefined }, { type: "upgrade" }],
 ])("the facts %j need %j", (facts, need) => {
   expect(choose(facts).need).toEqual(need);
 });

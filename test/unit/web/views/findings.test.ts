@@ -5,7 +5,7 @@ import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, renderStackPage, withClass } from "../../../support/web/page-text.ts";
 
 test.each<readonly [Partial<StackStatus>, string]>([
-  [{}, "No drift detected."],
+  [{ rollout: "complete" }, "No drift detected."],
   [{ inSync: false, notEnforcing: { lastSeenAt: "" } }, "Drift is unknown."],
   // Without `rollout`, a watch or a read has failed.
   [{ inSync: false }, "Drift is unknown."],

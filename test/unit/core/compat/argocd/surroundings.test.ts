@@ -1,6 +1,5 @@
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
-import { declaredSettingsOf } from "../../../../../src/core/config/children/record.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   applicationSet,
@@ -16,6 +15,7 @@ import {
 } from "../../../../support/agent/argocd-parent.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { stopEarlierVersion, sync } from "../../../../support/agent/upgrades.ts";
 
 const LOCAL = "https://kubernetes.default.svc";
 const EAST = "https://east.example:6443";
@@ -75,18 +75,6 @@ async function run(objects: readonly string[], world: World = {}, manager = runF
     ...agent,
     childrenOf: (name: string) =>
       agent.registry.children.tree.children.get(name)?.stacks.map((each) => each.name),
-    /** Restarts with the state that a release without surroundings would have left. */
-    async upgrade(change: () => void): Promise<void> {
-      await agent.uninstall();
-      for (const [key, object] of agent.cluster.objects) {
-        if (!key.startsWith("ConfigMap/agents/")) continue;
-        agent.cluster.put(
-          JSON.parse(JSON.stringify(object).replace(String.raw`,\"family\":\"new\"`, "")),
-        );
-      }
-      change();
-      await agent.restart();
-    },
     async configure(cluster: JsonObject): Promise<void> {
       agent.hooks.cluster = cluster;
       await agent.install({ prod: agent.prod });
@@ -208,55 +196,19 @@ describe("the cluster's name", () => {
   });
 });
 
-describe("after an upgrade", () => {
-  test("a forbidden list is a warning, until the right has been there once", async () => {
-    const agent = await run([application("web")]);
-    const { unlistableKinds } = agent.cluster;
-    await agent.upgrade(() => unlistableKinds.add("AppProject.argoproj.io"));
-    await agent.restart({ "web/a.yaml": configMapText("web", "2") });
-    expect(agent.values()).toEqual({ web: "2" });
-    expect(agent.statusText("prod")).toMatch(/lockstep install.*AppProjects .* cannot be listed/);
-    unlistableKinds.clear();
-    await agent.clock.advance(10_000);
-    unlistableKinds.add("AppProject.argoproj.io");
-    await agent.restart({ "web/a.yaml": configMapText("web", "3") });
-    expect(agent.values()).toEqual({ web: "2" });
-  });
-
-  test("what only a cluster Secret selects is held until the name is confirmed", async () => {
-    const forEast = application("web", { destination: { name: "east", namespace: "shop" } });
-    const agent = await run([
-      forEast,
-      sizedSet("east", { selector: { matchLabels: { env: "prod" } } }),
-    ]);
-    await agent.upgrade(() => agent.cluster.put(JSON.parse(EAST_SECRET)));
-    await agent.restart();
-    expect(agent.values()).toEqual({});
-    for (const name of ["web", "apps-set"]) {
-      expect(agent.statusText(name)).toContain("cluster.argocd.name");
-    }
-    await agent.configure({ argocd: { name: "east" } });
-    expect(agent.values()).toEqual({ web: "1", large: "1" });
-  });
-
-  test("new projects and ignore rules do not count as a change of the declaration", async () => {
-    const agent = await run([application("web")]);
-    const before = agent.configOf("web");
-    const project = {
-      ...OPEN_PROJECT,
-      clusterResourceWhitelist: [],
-      syncWindows: [{ kind: "deny", schedule: "0 0 1 7 *", duration: "1h", applications: ["*"] }],
-    };
-    await agent.push({
-      "clusters/prod/cm.yaml": settings({
-        "resource.customizations.ignoreDifferences.all": "jsonPointers: [/a]",
-      }),
-      "clusters/prod/project.yaml": argoObject("AppProject", "default", project),
-    });
-    const after = agent.configOf("web");
-    expect(after?.parent?.record).not.toEqual(before?.parent?.record);
-    expect(after && declaredSettingsOf(after)).toBe(before && declaredSettingsOf(before));
-  });
+test("what an upgraded agent first selects by a cluster Secret waits for a sync", async () => {
+  const forEast = application("web", { destination: { name: "east", namespace: "shop" } });
+  const agent = await run([
+    forEast,
+    sizedSet("east", { selector: { matchLabels: { env: "prod" } } }),
+  ]);
+  await stopEarlierVersion(agent);
+  agent.cluster.put(JSON.parse(EAST_SECRET));
+  await agent.restart();
+  await agent.restart();
+  expect(agent.values()).toEqual({});
+  await sync(agent, "prod");
+  expect(agent.values()).toEqual({ web: "1", large: "1" });
 });
 
 describe("a destination", () => {

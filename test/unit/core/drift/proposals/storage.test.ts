@@ -10,6 +10,7 @@ import {
   selectForPullRequest,
   serializeProposals,
 } from "../../../../../src/core/drift/proposals/storage.ts";
+import { readEarlierState } from "../../../../support/documents/earlier-state.ts";
 import { formatProposals, proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
 function edit(drifts: readonly object[], fields: object = {}) {
@@ -149,7 +150,8 @@ test.each<[string, readonly object[], readonly string[]]>([
     ["open /data/x=2 in 4 declined", "open /data/y=2"],
   ],
 ])("the single fields of an earlier release %s", (_, fields, expected) => {
-  expect(formatProposals(parseProposals(textWith(...fields)).proposals)).toEqual(expected);
+  const { offers } = readEarlierState(6, { offers: textWith(...fields) });
+  expect(formatProposals(parseProposals(offers).proposals)).toEqual(expected);
 });
 
 /** The text that release 0.5.0 stores for single fields, each with these overrides. */

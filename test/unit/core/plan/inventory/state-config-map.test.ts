@@ -35,7 +35,6 @@ describe("the state ConfigMap", () => {
       hooks: "",
       release: "",
       receipts: "",
-      upgrade: EMPTY_STORED_STATE.upgrade,
       restarts: "",
       suspension: undefined,
     };
@@ -53,7 +52,7 @@ describe("the state ConfigMap", () => {
             applyset.kubernetes.io/tooling: lockstep/1.2.3
             applyset.kubernetes.io/contains-group-kinds: ConfigMap,Deployment.apps
             applyset.kubernetes.io/additional-namespaces: bar,shop
-        data: { revision: c0ffee, status.json: "{}", upgrade: '{"edition":6}' }`),
+        data: { revision: c0ffee, status.json: "{}", version: "8" }`),
     );
   });
 
@@ -74,7 +73,6 @@ describe("the state ConfigMap", () => {
       hooks: fc.string(),
       release: fc.string(),
       receipts: fc.string(),
-      upgrade: fc.constant(EMPTY_STORED_STATE.upgrade),
       restarts: fc.string(),
       undoneJobs: fc.constant(
         new Map([["Job.batch/a/b", { outcome: "failed", desiredHash: "0".repeat(16) }]]),

@@ -4,12 +4,13 @@ import {
   readStatus,
   renderStatusText,
 } from "../../../../../src/core/plan/inventory/stored-status.ts";
+import { readEarlierStatus } from "../../../../support/documents/earlier-state.ts";
 import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 const OLD = "ConfigMap/shop/old";
 
 function stored(fields: object) {
-  return readStatus(JSON.stringify({ stacks: [{ ...stackStatus(), ...fields }] }));
+  return readEarlierStatus(6, { ...stackStatus(), ...fields });
 }
 
 const FIRST = { code: "PrunedFirst", object: "Pod/shop/a" };
@@ -28,7 +29,7 @@ test.each([
   [{ reason: "waits for Pod/shop/a, which is kept and depends on it" }, false],
 ])("the stored hold %j lets the prune go on after an upgrade: %s", (hold, goesOn) => {
   const status = stored({ orphans: [{ id: OLD, action: "hold", ...hold }] });
-  expect(findUnfinishedWork(status)?.pending.includes(OLD)).toBe(goesOn);
+  expect(findUnfinishedWork(status)?.released.includes(OLD)).toBe(goesOn);
 });
 
 test("the texts of an earlier release get their codes, and stay", () => {
@@ -55,5 +56,5 @@ test("a status that is too large loses the arguments of its holds before its orp
     why,
   }));
   const status = readStatus(renderStatusText(stackStatus({ orphans })));
-  expect(findUnfinishedWork(status)?.pending).toHaveLength(900);
+  expect(findUnfinishedWork(status)?.released).toHaveLength(900);
 });

@@ -66,17 +66,14 @@ test.each([
   }
 });
 
-test.each([
-  ["this version", { dueAt: at(630) }, "commit"],
-  ["an earlier version of the agent", {}, "unknown"],
-])("a doubt about a later neighbour that %s began ends as: %s", (_, stored, blame) => {
+test("a doubt about a later neighbour ends with the commit's blame", () => {
   const fault = {
     id: ID,
     blame: "unknown",
     commit: BAD.commit,
     rollout: 2,
     object: "db",
-    ...stored,
+    dueAt: at(630),
   };
   const bystanders = [{ id: "db", relation: "neighbour", onsetsMs: [Date.parse(at(35))] }];
   const observation = observe({ main: 60 }, { bystanders });
@@ -84,7 +81,7 @@ test.each([
     [{ ...BAD, watch: { workloads: [CHANGED], faults: [fault] } }, GOOD],
     observation,
   );
-  expect(advanceFaults(first, observation)[0].watch.faults).toMatchObject([{ blame }]);
+  expect(advanceFaults(first, observation)[0].watch.faults).toMatchObject([{ blame: "commit" }]);
 });
 
 test("a resource that a rollback keeps goes on naming the bad commit, also while its operator is busy", () => {

@@ -20,7 +20,6 @@ test.each([
     "running 10 100",
   ],
   ["was interrupted", { records: [record("a")] }, undefined],
-  ["never ended its period", { records: [record("b"), record("a", 10)] }, undefined],
   ["has no records", {}, "running 30 100"],
   ["has no records, and is unhealthy", { isHealthy: false }, undefined],
   ["has no records, and has moved on", { content: "b" }, undefined],

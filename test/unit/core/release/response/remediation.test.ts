@@ -7,7 +7,6 @@ const DOUBT = { id: ID, blame: "unknown", evidence: "" };
 
 test.each([
   { name: "one in doubt", fault: { ...DOUBT, dueAt: START }, spec: {}, ids: [ID] },
-  { name: "none whose doubt an earlier Lockstep began", fault: DOUBT, spec: {}, ids: [] },
   {
     name: "none whose pods a person must replace",
     fault: { ...DOUBT, dueAt: START },

@@ -1,27 +1,24 @@
 import { expect, test } from "vitest";
-import {
-  readStatus,
-  renderStatusText,
-} from "../../../../../src/core/plan/inventory/stored-status.ts";
 import type {
   BlockerStatus,
   StackStatus,
-} from "../../../../../src/core/report/documents/status-document.ts";
-import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
-import { describeValidationError } from "../../../../../src/core/report/messages/errors.ts";
-import { explainOrphan } from "../../../../../src/core/report/messages/outcomes.ts";
-import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
+} from "../../../../src/core/report/documents/status-document.ts";
+import { explainBlocker } from "../../../../src/core/report/messages/blockers.ts";
+import { describeValidationError } from "../../../../src/core/report/messages/errors.ts";
+import { explainOrphan } from "../../../../src/core/report/messages/outcomes.ts";
+import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { readEarlierStatus } from "../../../support/documents/earlier-state.ts";
 import {
   blockerStatus,
   objectStatus,
   stackStatus,
-} from "../../../../support/documents/status-builder.ts";
+} from "../../../support/documents/status-builder.ts";
 
 // In the titles, "old" means in the wording that the Lockstep builds e4b1e2e and 3eaf4ae stored. A
 // blocker's `have` is the target's actual state, and `want` is the required one.
 
 function storeAndRead(fields: Partial<StackStatus>): StackStatus {
-  const status = readStatus(renderStatusText(stackStatus(fields)));
+  const status = readEarlierStatus(6, stackStatus(fields));
   if (status === undefined) throw new Error("the stored status is invalid");
   return status;
 }
