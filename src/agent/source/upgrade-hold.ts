@@ -3,6 +3,7 @@ import { findReinstallTime } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import {
   coverageOf,
+  FULL_HOLD,
   HELD_KEYS_MAX,
   parseUpgrade,
   type StoredHold,
@@ -143,6 +144,7 @@ export class UpgradeHold {
     else if (isActive && pass && pass.plan.revision === tip?.commit) {
       next = narrowHold(hold, { ...pass, status });
     }
+    if (next === undefined) [this.#reviewed, this.#applied] = [undefined, undefined];
     if (await this.#update({ ...this.#record, hold: next })) this.#deps.queue.requestPass();
   }
 
@@ -175,9 +177,9 @@ export class UpgradeHold {
     const { upgrade: text } = current.content;
     const record = parseUpgrade(text);
     // `sync` changes the text too, and keeps the hold.
-    if (dequal(record.hold, this.#stored.record.hold))
-      this.#record = { ...record, ...this.#record };
-    else [this.#record, this.#reviewed, this.#applied] = [record, undefined, undefined];
+    const isSameHold = dequal(record.hold, this.#stored.record.hold);
+    this.#record = isSameHold ? { ...record, ...this.#record } : record;
+    if (!isSameHold) [this.#reviewed, this.#applied] = [undefined, undefined];
     this.#stored = { text, record };
   }
 
@@ -207,8 +209,7 @@ export class UpgradeHold {
     const { from, hold } = this.#record;
     const isNew = (from ?? hold) === undefined && state.current?.content.revision === "";
     const isHeld = isNew && tip && isHeldByParent() === true && compareDeclarations() !== "changed";
-    const none = { released: [], refused: [], differing: [], done: [] };
-    return isHeld ? { ...this.#record, hold: none } : this.#record;
+    return isHeld ? { ...this.#record, hold: FULL_HOLD } : this.#record;
   }
 
   /** Only a user can end a rejection, so whatever differs from the running revision afterwards is their change. */
@@ -230,9 +231,11 @@ export class UpgradeHold {
     const reinstalledAtMs = findReinstallTime(current?.content.hooks ?? "") ?? 0;
     if (reinstalledAtMs > (hold.reinstalledAtMs ?? 0)) return releaseAll(hold);
     if (this.#setup.config.parent?.isRemoved === true) return this.#assessRemoval(hold);
-    if (pin !== undefined)
-      return this.#assessPin({ ...(tip && { commit: tip.commit }), ...hold }, pin);
-    if (tip === undefined) return hold;
+    if (pin) return this.#assessPin({ ...(tip && { commit: tip.commit }), ...hold }, pin);
+    return tip ? this.#assessTip(hold, tip) : hold;
+  }
+
+  async #assessTip(hold: StoredHold, tip: LoadedRevision): Promise<StoredHold | "unknown"> {
     const begun = hold.isReviewed ? hold : await this.#begin(hold, tip);
     if (begun === "unknown") return begun;
     const { commit = tip.commit, inputs } = begun;
@@ -246,8 +249,8 @@ export class UpgradeHold {
   /** The tip's changes count once the stack runs it. Those of a rollback count at once. */
   async #assessPin(hold: StoredHold, pin: Pin): Promise<StoredHold | "unknown"> {
     const [running] = this.#deps.state.rollouts;
-    if (pin.cause !== "rollback" || !pin.at || !running || dequal(pin, this.#reviewedPin))
-      return hold;
+    const isNewRollback = pin.cause === "rollback" && !dequal(pin, this.#reviewedPin);
+    if (!isNewRollback || !pin.at || !running) return hold;
     const changed = await this.#listChanges(running, pin.at);
     if (changed === "unknown") return changed;
     this.#reviewedPin = pin;

@@ -32,20 +32,26 @@ function findHold(data: StateData): StoredHold | undefined {
   const work = findUnfinishedWork(status);
   const isRejected = isTipRejected(status);
   if (work === undefined || (revision === "" && !isRejected)) return undefined;
-  const isPinned = (status.rollback ?? status.window) !== undefined;
   const commit = isRejected ? status.tip : revision;
   const reinstalledAtMs = findReinstallTime(hooks);
   return {
     // A child whose declaration was never valid had no commit.
     ...(commit !== "" && { commit }),
     ...(isRejected && { isAhead: true }),
-    // A change of the inputs may be waiting.
-    ...(isPinned && { inputs: rolloutsIn(data)[0]?.inputs ?? "" }),
+    ...findPinnedInputs(status, data),
     ...work,
     differing: [],
     ...describeChildren(status),
     ...(reinstalledAtMs !== undefined && { reinstalledAtMs }),
   };
+}
+
+/** A change of the inputs may be waiting behind a rollback or window, and must still count as one. */
+function findPinnedInputs(
+  { rollback, window }: StackStatus,
+  data: StateData,
+): Pick<StoredHold, "inputs"> {
+  return (rollback ?? window) ? { inputs: rolloutsIn(data)[0]?.inputs ?? "" } : {};
 }
 
 function describeChildren({ children }: StackStatus): Pick<StoredHold, "busyChildren"> {

@@ -39,6 +39,9 @@ const holdSchema = z.object({
 /** Which objects stay as the previous version of the agent left them. */
 export type StoredHold = ReadonlyOutput<typeof holdSchema>;
 
+/** A hold of every object, from the first tip that the agent sees. */
+export const FULL_HOLD: StoredHold = { released: [], refused: [], differing: [], done: [] };
+
 const upgradeSchema = z.object({
   /** The commit at which the hold began. */
   from: z.string().exactOptional(),

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { type JsonObject, numberAt } from "../model/object/json.ts";
 import { mapOffers, recordIn, type StateData } from "./state-data.ts";
-import type { StoredHold } from "./upgrade-record.ts";
+import { FULL_HOLD, type StoredHold } from "./upgrade-record.ts";
 
 const keys = z.array(z.string()).default([]);
 
@@ -50,10 +50,9 @@ function convertHold({
   mayMove,
   waiting,
 }: z.output<typeof earlierSchema> = {}): StoredHold | undefined {
-  const none = { released: [], refused: [], differing: [], done: [] };
   if (hold === undefined || hold.isReleased === true) {
-    if (waiting !== undefined) return none;
-    return mayMove ? { ...none, only: [] } : undefined;
+    if (waiting !== undefined) return FULL_HOLD;
+    return mayMove ? { ...FULL_HOLD, only: [] } : undefined;
   }
   const { commit, differing, done, pending, refused, rejection, runs } = hold;
   const isTipHeld = (runs ?? waiting) !== undefined;

@@ -38,6 +38,7 @@ import {
   type RestartState,
 } from "../desired/object-state.ts";
 import type { RecordedSources } from "../model/snapshot.ts";
+import { isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { phaseOfRollout } from "../result/phase.ts";
 import { observeReads } from "./pods.ts";
 import { findLoss, type ObservedSource, observeConfigSource } from "./sources.ts";
@@ -81,7 +82,7 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   }
   const inputs = { item, templatePath, liveMarks, observedSources, labelOnly };
   const { sources, sourceReads } = withPodReads(inputs, context);
-  const decided = withRestartDecision({ ...inputs, observedSources: sources }, context);
+  const decided = decideRestart({ ...inputs, observedSources: sources }, context);
   const lost = observedSources.flatMap((each) => findLoss(each, consumer, context));
   const lostSources = lost.length === 0 ? undefined : lost;
   return {
@@ -120,6 +121,18 @@ interface RestartInputs {
    * Lockstep restarts nothing.
    */
   readonly labelOnly: readonly ConfigSource[];
+}
+
+/** A workload that an upgrade of the agent holds is restarted with the manifest that it runs. */
+function decideRestart(inputs: RestartInputs, context: PlanContext): ObjectState {
+  const decided = withRestartDecision(inputs, context);
+  const { item } = inputs;
+  const { changedSources, isRestartOnly } = decided.restart;
+  const isHeld = !isRestartOnly && isHeldAfterUpgrade(item.key, context.snapshot);
+  if (!isHeld || changedSources.length === 0 || item.lastApplied.kind !== "known") return decided;
+  const running = { ...item, wanted: item.lastApplied.desired };
+  const kept = withRestartDecision({ ...inputs, item: running }, context);
+  return kept.restart.isDue ? kept : { ...decided, restart: { ...kept.restart, isRestartOnly } };
 }
 
 function withRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {

@@ -27,6 +27,7 @@ const FILES = {
   [C]: configMapText("c", "1"),
 };
 const CHANGE = { [C]: configMapText("c", "2") };
+const WEB_ID = "Deployment.apps/shop/web";
 const PLAIN = { children: undefined };
 const INVALID = "apiVersion: v1\nkind: ConfigMap\nmetadata: {}";
 
@@ -91,6 +92,25 @@ describe("a plain top-level stack", () => {
     expect(valuesOf(agent, "a", "c")).toEqual(["1", "2"]);
     await sync(agent, "prod");
     expect(valuesOf(agent, "a")).toEqual(["new"]);
+  });
+
+  test("restarts a held workload for a changed ConfigMap, with its stored revision", async () => {
+    function filesWith(image) {
+      const containers = [{ name: "web", image, envFrom: [{ configMapRef: { name: "c" } }] }];
+      const metadata = { name: "web", annotations: { "lockstep.dev/restart": "on" } };
+      const spec = { selector: {}, template: { spec: { containers } } };
+      const web = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec };
+      return { ...FILES, [A]: JSON.stringify(web) };
+    }
+    const agent = await runParent(filesWith("web:old"), PLAIN);
+    await stopEarlierVersion(agent);
+    agent.repository("prod").replaceTip(filesWith("web:new"));
+    const writes = await start(agent);
+    await agent.push({ ...filesWith("web:new"), ...CHANGE });
+    await agent.clock.advance(60_000);
+    expect(writes).toEqual(["apply ConfigMap/shop/c", `apply ${WEB_ID}`]);
+    expect(JSON.stringify(agent.cluster.objects.get(keyFrom(WEB_ID)))).toContain("web:old");
+    expect(heldIn(agent, "prod")).toEqual([WEB_ID]);
   });
 
   test("does not take a field that only the new render has for drift", async () => {

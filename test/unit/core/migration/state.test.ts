@@ -17,7 +17,8 @@ function migrateRollouts(version, ...records) {
     JSON.stringify({
       number: records.length - index,
       commit: "c",
-      content: "x",
+      subject: "",
+      author: "",
       trigger: "commit",
       outcome: "succeeded",
       start: AT,
