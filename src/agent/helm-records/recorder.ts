@@ -14,6 +14,7 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isHeldByUpgrade } from "../../core/report/documents/status-predicates.ts";
 import { assessProgress } from "../../core/report/history/observation.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import type { Execution } from "../apply/executor.ts";
@@ -157,6 +158,8 @@ export class HelmRecorder {
       return undefined;
     }
     const record = this.#findRollout(snapshot);
+    // An upgrade of the agent alone is no new revision of the release.
+    if (record === undefined && isHeldByUpgrade(status)) return undefined;
     const progress = assessProgress(status, results);
     const outcome = findReleaseOutcome(record, progress, declaresChildren(config));
     if (outcome === undefined) return undefined;

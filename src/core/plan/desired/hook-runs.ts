@@ -266,6 +266,9 @@ function findTestRun(item: ObjectState, context: RunInputs): Run | undefined {
   if (context.snapshot.isRollback === true || (lastRun === undefined && staysUntested(context))) {
     return skipRun(item, lastRun, context);
   }
+  if (keepsRunAfterUpgrade(item, lastRun, context)) {
+    return lastRun && lastRun.status !== "complete" ? lastRun : skipRun(item, lastRun, context);
+  }
   return findRunByOtherTool(item, lastRun, context) ?? keepOrAddRun(item, lastRun, context);
 }
 

@@ -132,13 +132,10 @@ test.each([
   expect(await stack.sync()).toEqual([...upgrade, "~configmaps/app"]);
 });
 
-test.each(["listed", "created"])("a test that may not be %s only warns", async (denied) => {
+test.each(["listed", "created"])("a test that may not be %s is an error", async (denied) => {
   const stack = new FakeHookStack(["helm: { test: true }"]);
   if (denied === "created") reject(stack, /^(?:dry-run|apply).*\/smoke$/, "forbidden");
   else stack.cluster.unlistableKinds.add("Job.batch");
-  for (const version of [1, 2]) {
-    stack.commit(app(version), hookJob("smoke", helmHook("test")));
-    expect(await stack.sync()).toHaveLength(1);
-    expect(JSON.stringify(stack.reconciler.status.lints)).toContain("smoke was not run");
-  }
+  stack.commit(app(1), hookJob("smoke", helmHook("test")));
+  await expect(stack.sync()).rejects.toThrow(/"code":"forbidden"/);
 });

@@ -219,28 +219,21 @@ test("turning tests on runs them and no other hook, and turning them off removes
   expect([agent.cluster.objects.has(JOB), agent.statusOf(CHILD)?.inSync]).toEqual([false, true]);
 });
 
-test("roles from before an upgrade that lack a test's kind only cause a warning", async () => {
-  const agent = await runRelease({}, TESTS.slice(0, 1));
-  agent.cluster.unlistableKinds.add("Job.batch");
-  await upgrade(agent, releaseAt("a", TESTED));
-  expect(agent.statusOf(CHILD)).toMatchObject({ inSync: true, rollout: "complete" });
-  expect(JSON.stringify(agent.statusOf(CHILD)?.lints)).toContain("Job.batch cannot be listed");
-  agent.cluster.onRequest = (line) => {
-    if (line.includes("Job")) throw new ClusterError("forbidden", "denied");
-  };
-  await agent.push(releaseAt("b", TESTED));
-  expect([agent.value(), agent.statusOf(CHILD)?.inSync]).toEqual(["b", true]);
-  expect(JSON.stringify(agent.statusOf(CHILD)?.lints)).toContain(
-    "was not run, because the stack lacks a right",
-  );
+test("an upgrade that renders the release differently does not run its test again", async () => {
+  const agent = await runRelease({});
+  await agent.push(releaseAt("a", TESTED));
+  await agent.end("Complete");
+  expect(await upgrade(agent, releaseAt("b", TESTED))).toEqual([]);
+  await agent.clock.advance(60_000);
+  expect([agent.value(), agent.statusOf(CHILD)?.rollout]).toEqual(["a", "complete"]);
 });
 
 test.each([[TESTS], [[...TESTS, POST_UPGRADE]]])(
-  "an upgrade of the agent runs no test and holds nothing (%#)",
+  "an upgrade from 0.3.0 runs no test and holds nothing (%#)",
   async (hooks) => {
     const agent = await runRelease({}, hooks);
     const { records } = agent.stackOf(CHILD).rollouts;
-    const writes = await upgrade(agent, releaseAt("a", TESTED));
+    const writes = await upgrade(agent, releaseAt("a", TESTED), {}, 4);
     await agent.push({ "README.md": "unrelated" });
     await agent.restart();
     expect([writes, heldIn(agent, CHILD), agent.statusOf(CHILD)?.inSync]).toEqual([[], [], true]);

@@ -75,7 +75,7 @@ test("a running agent renews a certificate when its last third begins", async ()
 test("after an upgrade, a certificate is renewed when it is about to expire, even under a hold", async () => {
   const { agent, isRenewed } = await install();
   await prepareUpgrade(agent, { [MAP]: configMapText("map", "2") }, undefined);
-  live(agent, "ConfigMap/agents/lockstep-prod").data.digests = '{"version":2}';
+  delete live(agent, "ConfigMap/agents/lockstep-prod").data.renewsSinceMs;
   await agent.clock.advance(22 * MINUTE_MS);
   expect(await start(agent)).toEqual([]);
   await agent.clock.advance(6 * MINUTE_MS);

@@ -189,15 +189,15 @@ test("a sync does not wait for the revert of a deleted Secret that is held, or o
   expect(agent.stackOf(CHILD)?.hasFinished).toBe(true);
 });
 
-test("a new release records the version of its digests before it writes its password", async () => {
+test("a new release records when its certificates begin to count, before it writes its password", async () => {
   const agent = await install({});
   const { cluster } = agent;
   let recorded: string | undefined;
   cluster.onRequest = (line) => {
-    if (line === `apply ${SECRET}`) recorded = stateText(cluster, CHILD, "digests");
+    if (line === `apply ${SECRET}`) recorded = stateText(cluster, CHILD, "renewsSinceMs");
   };
   await agent.push(release([LOGIN]));
-  expect(JSON.parse(recorded)).toMatchObject({ version: 2 });
+  expect(Number(recorded)).toBeGreaterThan(0);
 });
 
 function declare(path, manifests = []) {

@@ -5,6 +5,7 @@ import { CONFIRM_PRUNE_COMMIT_MESSAGE, live } from "../../../../support/agent/ch
 import { runParent } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, setStateText, stateText } from "../../../../support/agent/pins.ts";
+import { stopEarlierVersion } from "../../../../support/agent/upgrades.ts";
 
 const [A, B, COPY] = ["ConfigMap/web/a", "ConfigMap/web/b", "ConfigMap/trial/a"];
 const WITHOUT_B = { "apps/web/b.yaml": null };
@@ -74,9 +75,9 @@ describe.each([0, 2])("with history.revisions: %i", (revisions) => {
     expect(live(agent, COPY)).toBe(copy);
   });
 
-  test("a copy that an earlier release listed as an orphan is kept", async () => {
+  test("a copy that 0.3.0 listed as an orphan is kept", async () => {
     const agent = await run();
-    await agent.uninstall();
+    await stopEarlierVersion(agent, 4);
     await agent.copy(A, { namespace: "trial" });
     const status = JSON.parse(stateText(agent.cluster, "web", "status.json"));
     status.stacks[0].orphans = [{ id: COPY, action: "hold", reason: "it holds data" }];

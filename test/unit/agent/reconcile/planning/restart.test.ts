@@ -143,7 +143,7 @@ test("the receipt of a Secret matches only with the digest key that created it",
 // The state ConfigMap holds at most 1,000,000 bytes. Only whole receipts fill the remaining room.
 test.each([
   [10_000, 400_000],
-  [699_992, 299_990],
+  [699_992, 300_000],
 ])(
   "with %i bytes of status, the receipts of 40,000 objects are limited to %i bytes",
   (statusBytes, expected) => {
