@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join, relative, sep } from "node:path";
 import { defineConfig, type Plugin } from "rolldown";
-import { Visitor } from "rolldown/utils";
 
 const ROOT = import.meta.dirname;
 
@@ -15,23 +14,6 @@ const sourceUrls: Plugin = {
       if (!/^(simulator\/)?src\//.test(path)) return undefined;
       return code.replaceAll("import.meta.url", `new URL("../${path}", import.meta.url).href`);
     },
-  },
-};
-
-/**
- * Starts `{ ...a, b }` from an empty object. Node 20 otherwise gives each result a hidden class of its own,
- * which takes more memory than the object, and slows down all code that reads it.
- */
-const sharedShapes: Plugin = {
-  name: "shared-shapes",
-  renderChunk(code) {
-    const starts = [0];
-    new Visitor({
-      ObjectExpression({ properties: [first, second] }) {
-        if (first?.type === "SpreadElement" && second !== undefined) starts.push(first.start);
-      },
-    }).visit(this.parse(code));
-    return starts.map((start, index) => code.slice(start, starts[index + 1])).join("...null, ");
   },
 };
 
@@ -85,7 +67,7 @@ export default defineConfig({
     // It starts its threads from its own files.
     "tinypool",
   ],
-  plugins: [sourceUrls, sharedShapes, undiciDispatchers, licenses],
+  plugins: [sourceUrls, undiciDispatchers, licenses],
   output: {
     dir: "dist",
     cleanDir: true,
