@@ -360,7 +360,7 @@ export interface PullRequestOrigin {
   readonly number: number;
   /** Not recorded. A push changes it, so the stack restarts and fetches at once. */
   readonly headCommit?: string | undefined;
-  /** Only in a record. Earlier releases did not write it, and left a closed environment to a confirmation. */
+  /** Only in a record. Without it, a closed environment is left to a confirmation. */
   readonly endsOnClose?: true | undefined;
   /** Not recorded. Set for a removed environment that has `endsOnClose`, if its pull request is closed. */
   readonly isClosed?: true;

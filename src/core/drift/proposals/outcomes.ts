@@ -37,7 +37,7 @@ export function applyPullRequestState(
     if (pullRequest === latest.number) {
       return { outcome: outcomeIn(latest, isOffered, syncedBranch) };
     }
-    // Earlier releases stored only which pull request first listed an edit.
+    // The pull request that listed it has been closed since.
     const wasListedEarlier = !isOffered && pullRequest > 0 && pullRequest < latest.number;
     return wasListedEarlier ? { outcome: "acknowledged" } : {};
   });

@@ -259,7 +259,7 @@ export interface Snapshot {
   readonly hooks?: {
     readonly state: string;
     readonly retry: string | undefined;
-    /** The stack has run under an earlier edition of the rules, none of which ran Helm's tests. */
+    /** See `StoredState.untested`. */
     readonly isUntested?: boolean;
   };
   /** Set for a manual Application, unless `sync --prune` is running. */

@@ -159,7 +159,6 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
       if (code === "held-by-parent") return "it waits for its parent stack";
       if (code === "not-ours") return "its name is in use";
       if (code === "damaged-state") return "its stored state is damaged";
-      // Statuses stored by older Lockstep versions have no `service`.
       if (service === undefined) return "a request failed";
       const failure = FAILURE_TEXTS.get(code);
       const name = SERVICE_NAMES[service];

@@ -83,7 +83,7 @@ export class StateChanges {
   restore(notified: Notified | undefined, storedView?: StackView): void {
     this.#notified = notified ?? {};
     if (storedView === undefined) return;
-    // Earlier releases did not report waits, and an upgrade announces no state that it finds.
+    // A wait that is already in the stored status is no news.
     this.#reportWaits(storedView);
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
     // The stored findings are missing or may be truncated, so rebuild them from the status. Only

@@ -17,7 +17,7 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   // Such an object is written only while a hook that needs it is due.
   if (isSideHook(item.manifest.hook) || item.manifest.isRenewal === true) return PASS;
   if (item.live === undefined) return checkCreate(item, snapshot);
-  // Earlier rules left what an operator had set, even after its resource was gone.
+  // Taking back what a former operator has set is a change, although it looks like a revert.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {
     return blockWith([upgradeBlocker(item, "change it")], "event");
   }
