@@ -148,9 +148,12 @@ describe("the stored data of", () => {
       await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
       expect(essenceOf(await live())).toEqual(essenceOf(recorded));
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
-      for (const { name: stack, rollouts } of await upgrade.read("history")) {
-        const { history } = recording.output[String(stack)] ?? {};
-        if (history !== undefined) expect(rollouts, `history of ${stack}`).toMatchObject(history);
+      const histories = await upgrade.read("history");
+      for (const [stack, { history }] of Object.entries(recording.output)) {
+        const rollouts = histories.find((each) => each["name"] === stack)?.["rollouts"];
+        expect(rollouts, `history of ${stack}`).toEqual(
+          history?.map((each) => expect.objectContaining(each)) ?? expect.any(Array),
+        );
       }
 
       // An edit joins the open pull request, unless it was declined in the closed one.

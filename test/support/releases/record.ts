@@ -187,8 +187,8 @@ function shorten(state: string): string {
     ({ object }) => object !== undefined && object.kind !== "Event",
   );
   const revision = changes.at(-1).revision - kept.length;
-  const log = kept.map((each, index) => ({ ...each, revision: revision + index + 1 }));
-  return [{ ...header, revision }, ...log].map((each) => encodeStateLine(each)).join("");
+  const lines = kept.map((each, index) => ({ ...each, revision: revision + index + 1 }));
+  return [{ ...header, revision }, ...lines].map((each) => encodeStateLine(each)).join("");
 }
 
 await copyFile(controlPlane.address.kubeconfig, join(site.folder, "kubeconfig"));
