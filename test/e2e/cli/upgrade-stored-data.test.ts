@@ -108,17 +108,26 @@ function listPlannedWrites(stacks: readonly JsonObject[]): readonly string[] {
     .map((each) => `${textAt(each, "action")} ${textAt(each, "id")}`);
 }
 
-/** The rollbacks and suspensions that a release showed, without the fields that a later one may change. */
+/**
+ * The rollbacks and suspensions that a release showed, without the fields that a later one may change. A
+ * child shows its parent's rollback only while that changes it, so children are judged by their objects.
+ */
 function pausesOf({ output }: Recording) {
   const entries = Object.entries(output).map(([name, { rollback, suspended }]) => {
     const { to, from, since, reason } = rollback ?? {};
     const pauses = {
-      ...(rollback && { rollback: { to, from, since, reason } }),
+      ...(rollback && !("inheritedFrom" in rollback) && { rollback: { to, from, since, reason } }),
       ...(suspended && { suspended }),
     };
     return [name, pauses] as const;
   });
   return Object.fromEntries(entries);
+}
+
+function historiesOf({ output }: Recording) {
+  return Object.fromEntries(
+    Object.entries(output).flatMap(([name, { history }]) => (history ? [[name, history]] : [])),
+  );
 }
 
 describe("the stored data of", () => {
@@ -146,15 +155,17 @@ describe("the stored data of", () => {
 
       upgrade.start();
       await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
+      // The page may have shown stored statuses so far. Only a pass can have seen a new commit.
+      await upgrade.untilSeen(stacks, await site.commit("Add notes", { "notes.txt": "Notes\n" }));
       expect(essenceOf(await live())).toEqual(essenceOf(recorded));
+      // A hook that is deleted after its run leaves only this Event.
+      const events = await cluster.list({ apiVersion: "v1", kind: "Event", namespace: NAMESPACE });
+      expect(events.filter(({ reason }) => reason === "SuccessfulCreate")).toEqual([]);
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
       const histories = await upgrade.read("history");
-      for (const [stack, { history }] of Object.entries(recording.output)) {
-        const rollouts = histories.find((each) => each["name"] === stack)?.["rollouts"];
-        expect(rollouts, `history of ${stack}`).toEqual(
-          history?.map((each) => expect.objectContaining(each)) ?? expect.any(Array),
-        );
-      }
+      expect(
+        Object.fromEntries(histories.map((each) => [each["name"], each["rollouts"]])),
+      ).toMatchObject(historiesOf(recording));
 
       // An edit joins the open pull request, unless it was declined in the closed one.
       await editValue(cluster, "declined", "4712");

@@ -37,7 +37,12 @@ export function encodeState(objects: readonly JsonObject[]): Buffer {
   const lines = objects.map((each) => {
     const { apiVersion, kind, namespace = "", name } = objectAddressOf(each);
     const group = apiVersion.split("/").at(-2) ?? "";
-    return encodeSnapshotObject({ group, plural: `${kind.toLowerCase()}s`, namespace, name }, each);
+    // The embedded cluster cannot read kwok's capacity, and gives a node without a status its own.
+    const object = kind === "Node" ? { ...each, status: {} } : each;
+    return encodeSnapshotObject(
+      { group, plural: `${kind.toLowerCase()}s`, namespace, name },
+      object,
+    );
   });
   const header = encodeHeader({ revision: Math.max(...versions), objects: objects.length });
   return Buffer.concat([header, ...lines]);
