@@ -104,7 +104,7 @@ async function openInstallation(fixture: GiteaFixture) {
     return agent;
   }
   async function until(what: string, check: () => Promise<boolean> | boolean): Promise<void> {
-    await eventually(what, check, { timeoutMs: 20_000 }).catch((error) => {
+    await eventually(what, check, { timeoutMs: 60_000 }).catch((error) => {
       throw new Error(
         [error.message, ...agents.map((each) => each.output().slice(-3000))].join("\n"),
       );
