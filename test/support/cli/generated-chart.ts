@@ -21,7 +21,7 @@ const FOLLOWING = [
   ...Array.from({ length: 30 }, () => "{{ randInt 0 2 }}"),
 ];
 
-export function secretTemplate(name: string, fields: readonly string[]): string {
+function secretTemplate(name: string, fields: readonly string[]): string {
   const lines = fields.map((text, index) => {
     const template = text
       .replace(/\bV\b/g, "{{ .Values.host }}")
