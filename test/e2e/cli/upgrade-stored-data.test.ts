@@ -78,19 +78,18 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
       cleanup.defer(stop);
     },
     /** Runs a command, and returns the stacks of its JSON output. */
-    async read(command: string): Promise<readonly JsonObject[]> {
-      const { stdout, stderr } = await lockstep([command, "-o", "json"], options);
+    async read(...command: string[]): Promise<readonly JsonObject[]> {
+      const { stdout, stderr } = await lockstep([...command, "-o", "json"], options);
       expect(stdout, stderr).toContain('"stacks"');
       return JSON.parse(stdout).stacks;
     },
-    /** Waits until each of these stacks has finished a pass with this commit as the tip. */
-    async untilSeen(stacks: readonly string[], commit: string): Promise<void> {
-      await until(`every stack has seen ${commit}`, async () => {
+    /** Waits until the status of each configured stack has this commit as its tip. */
+    async untilSeen(commit: string): Promise<void> {
+      const names = listAt(recording.config, "stacks").map((each) => textAt(each, "name") ?? "");
+      await until("every stack has seen the commit", async () => {
         const statuses = await site.statuses();
-        return stacks.every((each) => {
-          const { tip, revision, reconciling } = statuses[each] ?? {};
-          return (tip ?? revision) === commit && reconciling !== true;
-        });
+        expect(names.filter((each) => statuses[each]?.["tip"] !== commit)).toEqual([]);
+        return true;
       });
     },
   };
@@ -154,13 +153,9 @@ describe("the stored data of", () => {
       expect(listPlannedWrites(plan)).toEqual([]);
 
       upgrade.start();
-      await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
+      await upgrade.untilSeen((await git(site.clone, ["rev-parse", "main"])).trim());
       // The page may have shown stored statuses so far. Only a pass can have seen a new commit.
-      await upgrade.untilSeen(stacks, await site.commit("Add notes", { "notes.txt": "Notes\n" }));
-      expect(essenceOf(await live())).toEqual(essenceOf(recorded));
-      // A hook that is deleted after its run leaves only this Event.
-      const events = await cluster.list({ apiVersion: "v1", kind: "Event", namespace: NAMESPACE });
-      expect(events.filter(({ reason }) => reason === "SuccessfulCreate")).toEqual([]);
+      await upgrade.untilSeen(await site.commit("Add notes", { "notes.txt": "Notes\n" }));
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
       const histories = await upgrade.read("history");
       expect(
@@ -186,6 +181,12 @@ describe("the stored data of", () => {
       );
       expect(await git(site.clone, ["rev-list", REPORT_BRANCH])).toContain(reportTip);
 
+      // So far, nothing but those two edits has been written.
+      expect(essenceOf(await live())).toEqual(essenceOf(recorded));
+      // A hook that is deleted after its run leaves only this Event.
+      const events = await cluster.list({ apiVersion: "v1", kind: "Event", namespace: NAMESPACE });
+      expect(events.filter(({ reason }) => reason === "SuccessfulCreate")).toEqual([]);
+
       // The inventory, the digests of Secrets and the generated values still work, and a fix ends the
       // failed rollout. The rollbacks and the suspension outlast the commit.
       const hasChart = stacks.includes("chart");
@@ -195,13 +196,18 @@ describe("the stored data of", () => {
         "shop/declined.yaml": null,
         ...(hasChart && { "chart/values.yaml": "level: 3\n" }),
       });
-      const changed = ["shop", "held", ...(hasChart ? ["chart"] : [])];
-      await upgrade.untilSeen(stacks, next);
+      await upgrade.untilSeen(next);
       await upgrade.until("the commit is rolled out", async () => {
         const statuses = await site.statuses();
-        const pods = (await live()).map(keyOf).filter((key) => key.startsWith("Pod/web-"));
+        const objects = await live();
+        const pods = objects.map(keyOf).filter((key) => key.startsWith("Pod/web-"));
         const isRestarted = pods.length === 1 && !recorded.map(keyOf).includes(pods[0] ?? "");
-        return isRestarted && changed.every((each) => statuses[each]?.inSync === true);
+        const isChartDone = !hasChart || summarize(objects)["ConfigMap/level"] === "3";
+        return (
+          isRestarted &&
+          isChartDone &&
+          ["shop", "held"].every((each) => statuses[each]?.inSync === true)
+        );
       });
       const { "ConfigMap/declined": _, ...values } = summarize(recorded);
       expect(summarize(await live())).toEqual({
@@ -211,11 +217,15 @@ describe("the stored data of", () => {
         ...(hasChart && { "ConfigMap/level": "3" }),
       });
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
+
+      // `sync` applies whatever the upgrade has held, and keeps the generated values too.
+      await upgrade.stop();
+      const synced = await upgrade.read("sync", hasChart ? "chart" : "shop");
+      expect(synced).toMatchObject([{ inSync: true }]);
       const kept = recorded.filter((each) => /^(Secret\/generated|Pod\/store-)/.test(keyOf(each)));
       expect(essenceOf(await live())).toMatchObject(essenceOf(kept));
 
       // The embedded cluster's state file comes from a run of its own.
-      await upgrade.stop();
       const embedded = await upgrade.startCluster("embedded", recording.embeddedState);
       await site.configure(embeddedConfigOf(upgrade.release));
       const before = essenceOf(await listObjects(embedded, "default"));
