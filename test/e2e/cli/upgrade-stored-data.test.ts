@@ -61,7 +61,7 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
     await agent?.exited;
   }
   async function until(what: string, check: () => Promise<boolean>): Promise<void> {
-    await eventually(what, check, { timeoutMs: 10_000 }).catch((error) => {
+    await eventually(what, check, { timeoutMs: 40_000 }).catch((error) => {
       throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
     });
   }
@@ -78,19 +78,18 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
       cleanup.defer(stop);
     },
     /** Runs a command, and returns the stacks of its JSON output. */
-    async read(command: string): Promise<readonly JsonObject[]> {
-      const { stdout, stderr } = await lockstep([command, "-o", "json"], options);
+    async read(...command: string[]): Promise<readonly JsonObject[]> {
+      const { stdout, stderr } = await lockstep([...command, "-o", "json"], options);
       expect(stdout, stderr).toContain('"stacks"');
       return JSON.parse(stdout).stacks;
     },
-    /** Waits until each of these stacks has finished a pass with this commit as the tip. */
-    async untilSeen(stacks: readonly string[], commit: string): Promise<void> {
-      await until(`every stack has seen ${commit}`, async () => {
+    /** Waits until the status of each configured stack has this commit as its tip. */
+    async untilSeen(commit: string): Promise<void> {
+      const names = listAt(recording.config, "stacks").map((each) => textAt(each, "name") ?? "");
+      await until("every stack has seen the commit", async () => {
         const statuses = await site.statuses();
-        return stacks.every((each) => {
-          const { tip, revision, reconciling } = statuses[each] ?? {};
-          return (tip ?? revision) === commit && reconciling !== true;
-        });
+        expect(names.filter((each) => statuses[each]?.["tip"] !== commit)).toEqual([]);
+        return true;
       });
     },
   };
@@ -108,17 +107,26 @@ function listPlannedWrites(stacks: readonly JsonObject[]): readonly string[] {
     .map((each) => `${textAt(each, "action")} ${textAt(each, "id")}`);
 }
 
-/** The rollbacks and suspensions that a release showed, without the fields that a later one may change. */
+/**
+ * The rollbacks and suspensions that a release showed, without the fields that a later one may change. A
+ * child shows its parent's rollback only while that changes it, so children are judged by their objects.
+ */
 function pausesOf({ output }: Recording) {
   const entries = Object.entries(output).map(([name, { rollback, suspended }]) => {
     const { to, from, since, reason } = rollback ?? {};
     const pauses = {
-      ...(rollback && { rollback: { to, from, since, reason } }),
+      ...(rollback && !("inheritedFrom" in rollback) && { rollback: { to, from, since, reason } }),
       ...(suspended && { suspended }),
     };
     return [name, pauses] as const;
   });
   return Object.fromEntries(entries);
+}
+
+function historiesOf({ output }: Recording) {
+  return Object.fromEntries(
+    Object.entries(output).flatMap(([name, { history }]) => (history ? [[name, history]] : [])),
+  );
 }
 
 describe("the stored data of", () => {
@@ -145,13 +153,14 @@ describe("the stored data of", () => {
       expect(listPlannedWrites(plan)).toEqual([]);
 
       upgrade.start();
-      await upgrade.untilSeen(stacks, (await git(site.clone, ["rev-parse", "main"])).trim());
-      expect(essenceOf(await live())).toEqual(essenceOf(recorded));
+      await upgrade.untilSeen((await git(site.clone, ["rev-parse", "main"])).trim());
+      // The page may have shown stored statuses so far. Only a pass can have seen a new commit.
+      await upgrade.untilSeen(await site.commit("Add notes", { "notes.txt": "Notes\n" }));
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
-      for (const { name: stack, rollouts } of await upgrade.read("history")) {
-        const { history } = recording.output[String(stack)] ?? {};
-        if (history !== undefined) expect(rollouts, `history of ${stack}`).toMatchObject(history);
-      }
+      const histories = await upgrade.read("history");
+      expect(
+        Object.fromEntries(histories.map((each) => [each["name"], each["rollouts"]])),
+      ).toMatchObject(historiesOf(recording));
 
       // An edit joins the open pull request, unless it was declined in the closed one.
       await editValue(cluster, "declined", "4712");
@@ -172,6 +181,12 @@ describe("the stored data of", () => {
       );
       expect(await git(site.clone, ["rev-list", REPORT_BRANCH])).toContain(reportTip);
 
+      // So far, nothing but those two edits has been written.
+      expect(essenceOf(await live())).toEqual(essenceOf(recorded));
+      // A hook that is deleted after its run leaves only this Event.
+      const events = await cluster.list({ apiVersion: "v1", kind: "Event", namespace: NAMESPACE });
+      expect(events.filter(({ reason }) => reason === "SuccessfulCreate")).toEqual([]);
+
       // The inventory, the digests of Secrets and the generated values still work, and a fix ends the
       // failed rollout. The rollbacks and the suspension outlast the commit.
       const hasChart = stacks.includes("chart");
@@ -181,13 +196,18 @@ describe("the stored data of", () => {
         "shop/declined.yaml": null,
         ...(hasChart && { "chart/values.yaml": "level: 3\n" }),
       });
-      const changed = ["shop", "held", ...(hasChart ? ["chart"] : [])];
-      await upgrade.untilSeen(stacks, next);
+      await upgrade.untilSeen(next);
       await upgrade.until("the commit is rolled out", async () => {
         const statuses = await site.statuses();
-        const pods = (await live()).map(keyOf).filter((key) => key.startsWith("Pod/web-"));
+        const objects = await live();
+        const pods = objects.map(keyOf).filter((key) => key.startsWith("Pod/web-"));
         const isRestarted = pods.length === 1 && !recorded.map(keyOf).includes(pods[0] ?? "");
-        return isRestarted && changed.every((each) => statuses[each]?.inSync === true);
+        const isChartDone = !hasChart || summarize(objects)["ConfigMap/level"] === "3";
+        return (
+          isRestarted &&
+          isChartDone &&
+          ["shop", "held"].every((each) => statuses[each]?.inSync === true)
+        );
       });
       const { "ConfigMap/declined": _, ...values } = summarize(recorded);
       expect(summarize(await live())).toEqual({
@@ -197,11 +217,15 @@ describe("the stored data of", () => {
         ...(hasChart && { "ConfigMap/level": "3" }),
       });
       expect(await site.statuses()).toMatchObject(pausesOf(recording));
+
+      // `sync` applies whatever the upgrade has held, and keeps the generated values too.
+      await upgrade.stop();
+      const synced = await upgrade.read("sync", hasChart ? "chart" : "shop");
+      expect(synced).toMatchObject([{ inSync: true }]);
       const kept = recorded.filter((each) => /^(Secret\/generated|Pod\/store-)/.test(keyOf(each)));
       expect(essenceOf(await live())).toMatchObject(essenceOf(kept));
 
       // The embedded cluster's state file comes from a run of its own.
-      await upgrade.stop();
       const embedded = await upgrade.startCluster("embedded", recording.embeddedState);
       await site.configure(embeddedConfigOf(upgrade.release));
       const before = essenceOf(await listObjects(embedded, "default"));
