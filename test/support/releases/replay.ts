@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DEFAULT_TIMINGS } from "../../../simulator/src/controllers/runtime/timings.ts";
 import { startEmbeddedCluster } from "../../../simulator/src/embedded-cluster.ts";
 import { encodeHeader, encodeSnapshotObject } from "../../../simulator/src/store/state-format.ts";
-import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { KubeClient, objectAddressOf } from "../cluster/kube-client.ts";
 import { git } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
@@ -38,7 +38,7 @@ export function encodeState(objects: readonly JsonObject[]): Buffer {
     const { apiVersion, kind, namespace = "", name } = objectAddressOf(each);
     const group = apiVersion.split("/").at(-2) ?? "";
     // The embedded cluster cannot read kwok's capacity, and gives a node without a status its own.
-    const object = kind === "Node" ? { ...each, status: {} } : each;
+    const object = kind === "Node" ? { ...each, status: {} } : withFreshOffers(each);
     return encodeSnapshotObject(
       { group, plural: `${kind.toLowerCase()}s`, namespace, name },
       object,
@@ -46,6 +46,14 @@ export function encodeState(objects: readonly JsonObject[]): Buffer {
   });
   const header = encodeHeader({ revision: Math.max(...versions), objects: objects.length });
   return Buffer.concat([header, ...lines]);
+}
+
+/** A proposed edit expires after a week, so it is dated today, however old the recording is. */
+function withFreshOffers(object: JsonObject): JsonObject {
+  const offers = textAt(object, "data", "offers");
+  if (offers === undefined) return object;
+  const fresh = offers.replaceAll(/(?<="foundAtMs":)\d+/g, String(Date.now()));
+  return { ...object, data: { ...objectAt(object, "data"), offers: fresh } };
 }
 
 /** Runs the embedded cluster of a work directory from this state file, and writes `kubeconfig` there. */
