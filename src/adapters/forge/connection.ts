@@ -90,7 +90,6 @@ export function accessOf(
     caFile: config.caFile === undefined ? undefined : resolve(configFolder, config.caFile),
     httpsProxy,
     noProxy,
-    extraCaFile: options.extraCaFile,
     limits: { ...DEFAULT_FORGE_LIMITS, ...options.limits },
     now: options.now ?? Date.now,
   };

@@ -1,15 +1,14 @@
 import { readFileSync } from "node:fs";
 import type { LookupFunction } from "node:net";
-import { createSecureContext, rootCertificates, type SecureContext } from "node:tls";
+import { createSecureContext, getCACertificates, type SecureContext } from "node:tls";
 import { Agent, type Dispatcher } from "undici";
 import { memoizeByString } from "../../core/model/base/memoize.ts";
 import { isProxied, openPool } from "./proxy.ts";
 
-/** The values of `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`, which `main.ts` reads. */
+/** The values of `HTTPS_PROXY` and `NO_PROXY`, which `main.ts` reads. */
 export interface NetworkSettings {
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
-  readonly extraCaFile?: string | undefined;
   /** Asked for more PEM certificates to trust for a server, once its own has been rejected. */
   readonly findCa?: ((url: URL) => Promise<string | undefined>) | undefined;
 }
@@ -79,16 +78,16 @@ export function createDispatcher(
   configuredCa: string | undefined,
   foundCas?: ReadonlyMap<string, string>,
 ): Dispatcher {
-  const { extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
+  const { certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
   function tlsOptionsFor({ origin }: URL): { readonly secureContext?: SecureContext } {
     const { ca, cert, key } = certificates?.origin === origin ? certificates : {};
     const additionalCas = [configuredCa, ca, foundCas?.get(origin)].filter(
       (each) => each !== undefined,
     );
     if (additionalCas.length === 0 && cert === undefined) return {};
-    const pem = [...additionalCas, ...readExtraCas(extraCaFile)].join("\n");
+    const pem = additionalCas.join("\n");
     if (cert === undefined) return { secureContext: secureContextFor(pem) };
-    return { secureContext: createSecureContext({ ca: [...rootCertificates, pem], cert, key }) };
+    return { secureContext: createSecureContext({ ca: withDefaultCas(pem), cert, key }) };
   }
   return new Agent({
     factory(origin) {
@@ -113,7 +112,7 @@ export function createDispatcher(
  * the roots blocks for tens of milliseconds.
  */
 const secureContextFor = memoizeByString(
-  (pem): SecureContext => createSecureContext({ ca: [...rootCertificates, pem] }),
+  (pem): SecureContext => createSecureContext({ ca: withDefaultCas(pem) }),
   { countMax: 4, lengthMax: 1_000_000 },
 );
 
@@ -139,17 +138,9 @@ export function readCa(path: string): string {
   }
 }
 
-/**
- * The certificates in `NODE_EXTRA_CA_CERTS`. They must be added explicitly, because passing `ca`
- * replaces everything that Node trusts, and `rootCertificates` does not include them.
- */
-function readExtraCas(path: string | undefined): readonly string[] {
-  try {
-    return path === undefined ? [] : [readFileSync(path, "utf8")];
-  } catch {
-    // Node has already warned about the file at start-up, and ignores it too.
-    return [];
-  }
+/** Passing `ca` replaces all that Node trusts, which includes `NODE_EXTRA_CA_CERTS`. */
+function withDefaultCas(pem: string): string[] {
+  return [...getCACertificates("default"), pem];
 }
 
 /** Whether OpenSSL rejected the server's certificate. */

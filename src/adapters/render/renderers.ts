@@ -67,8 +67,8 @@ export function openRenderers(
   variables: EnvironmentVariables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
-  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile, findCa } = options;
-  const network = { httpsProxy, noProxy, extraCaFile, findCa, timeoutMs };
+  const { workDir, configFolder, httpsProxy, noProxy, findCa } = options;
+  const network = { httpsProxy, noProxy, findCa, timeoutMs };
   const { recordCredentials, credentialHelpers } = options;
   const host = hostOf(workDir, variables, timeoutMs);
   const sops = openSops(stack, host, options);

@@ -4,8 +4,6 @@ export interface Environment {
   readonly searchPath: string;
   readonly httpsProxy: string | undefined;
   readonly noProxy: string | undefined;
-  /** The value of `NODE_EXTRA_CA_CERTS`. */
-  readonly extraCaFile?: string | undefined;
   readonly noColor: string | undefined;
   readonly term: string | undefined;
   readonly debug: string | undefined;
@@ -19,7 +17,6 @@ export function readEnvironment(
     searchPath: variables["PATH"] ?? "",
     httpsProxy: variables["HTTPS_PROXY"] ?? variables["https_proxy"],
     noProxy: variables["NO_PROXY"] ?? variables["no_proxy"],
-    extraCaFile: variables["NODE_EXTRA_CA_CERTS"],
     noColor: variables["NO_COLOR"],
     term: variables["TERM"],
     debug: variables["LOCKSTEP_DEBUG"],

@@ -7,6 +7,7 @@ import { renderPktLine } from "../../../src/adapters/git/transport/pkt-line.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
+import { trustByDefault } from "../../support/network/default-cas.ts";
 import { makeCertificate } from "../../support/network/make-certificate.ts";
 import { freePorts } from "../../support/real/free-ports.ts";
 
@@ -88,10 +89,12 @@ test.each([
   expect(await errorOf(fixture.openSource(url, options).findTip())).toContain(advice);
 });
 
-test("both caFile and NODE_EXTRA_CA_CERTS are trusted", async () => {
-  const { caFile } = await makeCertificate(await mkdtemp(join(fixture.root, "ca-")));
-  const options = { token, config: { caFile } };
-  expect(await errorOf(fixture.openSource(url, options).findTip())).toContain("not trusted");
-  const extraCaFile = fixture.server.caFile;
-  expect(await fixture.openSource(url, { ...options, extraCaFile }).findTip()).toBe(tip);
+test("both caFile and Node's default CAs are trusted", async () => {
+  async function findTipWithOtherCa(): Promise<string> {
+    const { caFile } = await makeCertificate(await mkdtemp(join(fixture.root, "ca-")));
+    return fixture.openSource(url, { token, config: { caFile } }).findTip();
+  }
+  expect(await errorOf(findTipWithOtherCa())).toContain("not trusted");
+  await trustByDefault(fixture.server.caFile);
+  expect(await findTipWithOtherCa()).toBe(tip);
 });

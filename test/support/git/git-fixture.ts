@@ -9,6 +9,7 @@ import type { CloneCache } from "../../../src/adapters/git/clones/cache.ts";
 import { type GitLimits } from "../../../src/adapters/git/remote/limits.ts";
 import { openSource } from "../../../src/adapters/git/source.ts";
 import type { SourcePool } from "../../../src/adapters/git/source-pool.ts";
+import type { AddressCheck } from "../../../src/adapters/http/connections.ts";
 import type { SourceConfig } from "../../../src/core/config/agent-config.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
@@ -22,7 +23,7 @@ import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
 
 /** Overrides for opening a repository. */
-interface OpenOptions {
+export interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
   readonly pool?: SourcePool;
   readonly mayWrite?: () => boolean;
@@ -38,7 +39,8 @@ interface OpenOptions {
   readonly readSecret?: SecretReader;
   readonly httpsProxy?: string;
   readonly noProxy?: string;
-  readonly extraCaFile?: string;
+  readonly checkRedirect?: (url: URL) => void;
+  readonly checkAddresses?: AddressCheck;
   readonly searchPath?: string;
   readonly clock?: ClockPort;
   readonly limits?: Partial<GitLimits>;
@@ -57,7 +59,7 @@ export interface GitFixture {
   openSource(url: string, options?: OpenOptions): SourcePort;
   openReportBranch(url: string, options?: OpenOptions): ReportBranchPort;
   openProposalBranch(url: string, options?: OpenOptions): ProposalBranchPort;
-  openPromotion(url: string): PromotionPort;
+  openPromotion(url: string, options?: OpenOptions): PromotionPort;
   openStatusReader(url: string, options?: OpenOptions): StatusReaderPort;
   close(): Promise<void>;
 }
@@ -121,7 +123,8 @@ export function makeFixture(hosting: {
       readSecret: options.readSecret,
       httpsProxy: options.httpsProxy,
       noProxy: options.noProxy,
-      extraCaFile: options.extraCaFile,
+      checkRedirect: options.checkRedirect,
+      checkAddresses: options.checkAddresses,
       searchPath: options.searchPath ?? "/usr/local/bin:/usr/bin:/bin",
       clock: options.clock ?? SYSTEM_CLOCK,
       ...(limits === undefined ? {} : { limits }),
@@ -143,8 +146,8 @@ export function makeFixture(hosting: {
   return {
     name,
     root,
-    openPromotion(url) {
-      const promotion = openPromotion(config(url, {}), connectionOptions({}));
+    openPromotion(url, options = {}) {
+      const promotion = openPromotion(config(url, options), connectionOptions(options));
       openedAdapters.push(promotion);
       return promotion;
     },

@@ -55,7 +55,6 @@ interface Options {
   readonly network?: {
     readonly httpsProxy?: string;
     readonly noProxy?: string;
-    readonly extraCaFile?: string;
     readonly findCa?: ((url: URL) => Promise<string | undefined>) | undefined;
     readonly resolveHost?: HostResolver;
     readonly readSecret?: SecretReader;

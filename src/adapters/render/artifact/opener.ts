@@ -22,8 +22,7 @@ export function openArtifactOrRepository(
   if (artifact === undefined) {
     return openSource(config, { ...options, ...checkRedirectsOf(config.url, options) });
   }
-  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile, findCa, recordCredentials } =
-    options;
+  const { workDir, configFolder, httpsProxy, noProxy, findCa, recordCredentials } = options;
   const { remotes = { allowHosts: [], credentials: [] }, credentialHelpers } = options;
   const server = serverSettingsOf(CONFIG_KEY, artifact.url, artifact, options);
   const access = new RemoteAccess(
@@ -31,13 +30,7 @@ export function openArtifactOrRepository(
     configFolder,
     variables,
   );
-  const http = new Downloader(access, {
-    httpsProxy,
-    noProxy,
-    extraCaFile,
-    findCa,
-    timeoutMs: TIMEOUT_MS,
-  });
+  const http = new Downloader(access, { httpsProxy, noProxy, findCa, timeoutMs: TIMEOUT_MS });
   const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));
   function openRegistry(): Registry {
     access.check(url, CONFIG_KEY);

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startGitServer } from "../../../support/git/git-server.ts";
+import { trustByDefault } from "../../../support/network/default-cas.ts";
 import { makeCertificate } from "../../../support/network/make-certificate.ts";
 import { pathWith } from "../../../support/real/programs.ts";
 import { chart, folderWith, renderOnce, runTool } from "../../../support/stack/render-stack.ts";
@@ -54,13 +55,16 @@ test.each(["helm", "helm3"] as const)(
   },
 );
 
-test("a host with its own caFile is also trusted through NODE_EXTRA_CA_CERTS", async () => {
-  const { host, schema, caFile: extraCaFile } = await serveSchemas();
-  const { caFile } = await makeCertificate(await folderWith({}));
-  const source = { allowHosts: [host], credentials: [{ host, caFile }] };
+test("a host with its own caFile is also trusted through Node's default CAs", async () => {
+  const { host, schema, caFile: serverCaFile } = await serveSchemas();
   const files = { ...chart("app", "app"), "app/values.schema.json": schema };
-  await expect(renderOnce(files, { source })).rejects.toThrow("SELF_SIGNED");
-  expect((await renderOnce(files, { source, network: { extraCaFile } })).errors).toEqual([]);
+  async function renderWithOtherCa() {
+    const { caFile } = await makeCertificate(await folderWith({}));
+    return renderOnce(files, { source: { allowHosts: [host], credentials: [{ host, caFile }] } });
+  }
+  await expect(renderWithOtherCa()).rejects.toThrow("SELF_SIGNED");
+  await trustByDefault(serverCaFile);
+  expect((await renderWithOtherCa()).errors).toEqual([]);
 });
 
 test("a schema on a host that is not allowed is an error that names the host", async () => {
