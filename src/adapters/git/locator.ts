@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { realpath, stat } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
-import { currentBranch, getConfig, listServerRefs, type ServerRef } from "isomorphic-git";
+import { currentBranch, getConfig, type ServerRef } from "isomorphic-git";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import { repositoryKey } from "../../core/config/values/git.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -10,14 +10,10 @@ import type { LocatedSource, SourceArgument } from "../../ports/source-locator.t
 import { findGitRoot } from "../files/folder-source.ts";
 import { findCommonDir, findGitdir, resolveDotGit } from "./local/gitdir.ts";
 import { listLocalRefs } from "./local/ref-files.ts";
-import { openRemote } from "./remote/advertised-refs.ts";
-import { openTransport, type RepositoryOptions } from "./remote/clone-settings.ts";
-import { translateGitError } from "./remote/errors.ts";
-import { DEFAULT_GIT_LIMITS } from "./remote/limits.ts";
+import { openRemote, type RepositoryOptions } from "./remote/clone-settings.ts";
 import { parseRepositoryUrl } from "./remote/location.ts";
 import { atomicFs } from "./store/atomic-fs.ts";
 import { findRef, type GitRef, HEADS, missingRefError, TAGS } from "./store/refs.ts";
-import { isomorphicGitUrl } from "./transport/transport.ts";
 
 /**
  * Resolves a repository named on the command line to its URL, path and ref. A local location
@@ -111,24 +107,10 @@ async function toRefSetting(
 }
 
 async function listAdvertisedRefs(
-  source: Parameters<typeof openTransport>[0],
+  source: Parameters<typeof openRemote>[0],
   options: RepositoryOptions,
   purpose: "fetch" | "push",
 ): Promise<readonly ServerRef[]> {
-  const transport = openTransport(source, options, DEFAULT_GIT_LIMITS);
-  const remote = openRemote(source.url, transport, DEFAULT_GIT_LIMITS);
-  try {
-    return await listServerRefs({
-      http: remote.http,
-      url: isomorphicGitUrl(source.url),
-      forPush: purpose === "push",
-      protocolVersion: 1,
-      symrefs: true,
-    });
-  } catch (error) {
-    throw translateGitError(error, remote);
-  } finally {
-    await transport.release?.();
-    await transport.close();
-  }
+  await using remote = openRemote(source, options);
+  return await remote.run(options.workDir, async () => remote.listAllRefs(purpose));
 }

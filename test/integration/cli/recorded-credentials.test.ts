@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { ConfiguredCredentials } from "../../../src/adapters/files/configured-credentials.ts";
-import { openTransport } from "../../../src/adapters/git/remote/clone-settings.ts";
-import { DEFAULT_GIT_LIMITS } from "../../../src/adapters/git/remote/limits.ts";
+import { openRemote } from "../../../src/adapters/git/remote/clone-settings.ts";
 import { chooseAuthorship } from "../../../src/adapters/git/signing/commit-signer.ts";
 import { RemoteAccess } from "../../../src/adapters/render/remote/access.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
@@ -63,10 +62,8 @@ test("each adapter records the file that it reads", async () => {
 
   // With an empty PATH there is no ssh, so nothing is contacted.
   const options = { configFolder, workDir: configFolder, token: undefined, searchPath: "" };
-  const ssh = openTransport(stack.source, { ...options, recordCredentials }, DEFAULT_GIT_LIMITS);
-  const request = { method: "GET", url: "https://git.example/info/refs?service=git-upload-pack" };
-  const client = ssh.client({ responseBytesMax: 1, timeoutMs: 1_000 });
-  await expect(client.request(request)).rejects.toThrow("ssh is not on the PATH");
+  const ssh = openRemote(stack.source, { ...options, recordCredentials });
+  await expect(ssh.listRefs("")).rejects.toThrow("ssh is not on the PATH");
   expect(listWithheld()).toEqual(["ssh"]);
 
   await chooseAuthorship(config, stack, configFolder, recordCredentials).sign?.("commit");

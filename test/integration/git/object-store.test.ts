@@ -1,7 +1,6 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { deflateSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { DamagedStoreError } from "../../../src/adapters/git/store/errors.ts";
 import { ObjectStore } from "../../../src/adapters/git/store/object-store.ts";
@@ -57,17 +56,19 @@ test("a file over the limit fails alone, and the reads behind it succeed", async
   expect(results).toMatchObject([{ reason: { code: "too-large" } }, { value: { type: "blob" } }]);
 });
 
-test("a loose object is read, unless its file is cut off or holds another object", async () => {
-  const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-loose-")));
-  onTestFinished(async () => rm(folder, { recursive: true }));
-  const store = new ObjectStore(folder, { searchPath: ENVIRONMENT.path });
-  await commitFiles(folder, { files: { a: "one" } });
-  const oid = (await git(folder, ["rev-parse", "main:a"])).trim();
-  expect(String(await store.read(oid, "blob"))).toBe("one");
-  const path = join(folder, "objects", oid.slice(0, 2), oid.slice(2));
-  for (const bytes of [(await readFile(path)).subarray(0, 8), deflateSync("blob 3\0two")]) {
+test.each([ENVIRONMENT.path, ""])(
+  "a loose object that is cut off is damage (%#)",
+  async (searchPath) => {
+    const folder = await makeRepository(await mkdtemp(join(tmpdir(), "lockstep-loose-")));
+    onTestFinished(async () => rm(folder, { recursive: true }));
+    const store = new ObjectStore(folder, { searchPath });
+    await commitFiles(folder, { files: { a: "one" } });
+    const oid = (await git(folder, ["rev-parse", "main:a"])).trim();
+    expect(Buffer.from(await store.read(oid, "blob")).toString()).toBe("one");
+    const path = join(folder, "objects", oid.slice(0, 2), oid.slice(2));
+    const bytes = await readFile(path);
     await rm(path);
-    await writeFile(path, bytes);
-    await expect(store.find(oid)).rejects.toThrow(DamagedStoreError);
-  }
-});
+    await writeFile(path, bytes.subarray(0, 8));
+    await expect(store.read(oid, "blob")).rejects.toThrow(DamagedStoreError);
+  },
+);

@@ -1,25 +1,18 @@
-import { readdir, utimes, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { RefLock } from "../../../src/adapters/git/local/ref-lock.ts";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
-import { git } from "../../support/git/git-repository.ts";
+import { commitFiles, git } from "../../support/git/git-repository.ts";
 import {
   BRANCH,
   instantClock,
-  logOfBranch,
   REPORT_PATH,
   reportChange,
 } from "../../support/git/report-branch.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
 
 const REF = `refs/heads/${BRANCH}`;
-
-/** Backdates the lock file, so that a lock of Lockstep's counts as abandoned. */
-async function ageLock(folder: string): Promise<void> {
-  const minuteAgo = new Date(Date.now() - 60_000);
-  await utimes(join(folder, `${REF}.lock`), minuteAgo, minuteAgo);
-}
 
 describe("a report branch in a local repository", () => {
   let fixture: GitFixture;
@@ -38,13 +31,12 @@ describe("a report branch in a local repository", () => {
   });
 
   test.each(["", `${"a".repeat(40)}\n`])(
-    "fails on a Git lock file that contains %j, names the file, and never removes it, however old",
+    "fails on a Git lock file that contains %j, names the file, and never removes it",
     async (text) => {
       const { folder, url } = await fixture.makeRepository();
       await fixture.openReportBranch(url).commit(reportChange("1"));
       const lock = join(folder, `refs/heads/${BRANCH}.lock`);
       await writeFile(lock, text);
-      await ageLock(folder);
       const failure = await errorOf(
         fixture.openReportBranch(url, { clock: instantClock }).commit(reportChange("2")),
       );
@@ -57,40 +49,34 @@ describe("a report branch in a local repository", () => {
     },
   );
 
-  /** A branch with one report, whose lock another agent has taken and does not release. */
-  async function openLockedBranch() {
+  test("runs no hook of the repository", async () => {
     const { folder, url } = await fixture.makeRepository();
-    const branch = fixture.openReportBranch(url, { clock: instantClock });
-    const lock = new RefLock(folder, REF);
-    expect(await lock.acquire((await branch.commit(reportChange("1"))) ?? "")).toBe(true);
-    return { folder, branch, lock };
-  }
+    const marker = join(folder, "hook-ran");
+    const script = `#!/bin/sh\n: > ${marker}\n`;
+    await writeFile(join(folder, "hooks/reference-transaction"), script, { mode: 0o755 });
+    await fixture.openReportBranch(url).commit(reportChange("1"));
+    expect(existsSync(marker)).toBe(false);
+  });
 
-  test.each([
-    ["before", false],
-    ["after", true],
-  ])(
-    "takes over the stale lock of an agent that was killed %s it moved the branch",
-    async (_, hasMoved) => {
-      const { folder, branch, lock } = await openLockedBranch();
-      if (hasMoved) await lock.commit();
-      await expect(branch.commit(reportChange("2"))).rejects.toMatchObject({ code: "lost-race" });
-      await ageLock(folder);
-      await branch.commit(reportChange("2"));
-      expect(await git(folder, ["show", `${BRANCH}:${REPORT_PATH}`])).toBe("2");
-      const files = await readdir(folder, { recursive: true });
-      expect(files.filter((name) => /^tmp_|\.lock$/.test(name))).toEqual([]);
-    },
-  );
+  test("does not move the branch that a symbolic ref points to", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const tip = await commitFiles(folder, { files: { a: "1" } });
+    await git(folder, ["symbolic-ref", REF, "refs/heads/main"]);
+    await fixture.openReportBranch(url).commit(reportChange("1"));
+    expect(await git(folder, ["rev-parse", "main"])).toBe(`${tip}\n`);
+  });
 
-  test("a paused agent whose lock was taken over neither moves the branch nor unlocks it", async () => {
-    const { folder, branch, lock } = await openLockedBranch();
-    await ageLock(folder);
-    const commit = (await branch.commit(reportChange("2"))) ?? "";
-    expect(await new RefLock(folder, REF).acquire(commit)).toBe(true);
-    expect(await lock.commit()).toBe(false);
-    lock.release();
-    expect(await logOfBranch(folder, "%H", ["-1"])).toBe(commit);
-    await expect(git(folder, ["update-ref", REF, `${commit}^`])).rejects.toThrow(/lock/);
+  test("refuses a branch whose file is empty", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    const branch = fixture.openReportBranch(url);
+    await branch.commit(reportChange("1"));
+    await writeFile(join(folder, REF), "");
+    expect(await errorOf(branch.commit(reportChange("2")))).toMatch(/^not-found: .*git fsck/);
+  });
+
+  test("needs the git program", async () => {
+    const { url } = await fixture.makeRepository();
+    const branch = fixture.openReportBranch(url, { searchPath: "" });
+    expect(await errorOf(branch.commit(reportChange("1")))).toMatch(/^program-missing: git /);
   });
 });

@@ -1,4 +1,3 @@
-import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
@@ -8,7 +7,8 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../../ports/report-branch-port.ts";
 import { errorCode } from "../../files/errors.ts";
 import { findGitdir } from "../local/gitdir.ts";
-import { readRef, readTextOrEmpty, updateRef } from "../local/ref-files.ts";
+import { readRef } from "../local/ref-files.ts";
+import { isCheckedOut, updateRef } from "../local/ref-update.ts";
 import { damagedRepositoryError } from "../local/repository.ts";
 import type { RemoteClone } from "../remote/clone.ts";
 import { openRemoteClone, type RepositoryOptions } from "../remote/clone-settings.ts";
@@ -185,23 +185,9 @@ function openLocalBranch(
         );
       }
       requireLease(mayWrite);
-      return updateRef({ gitdir, ref, expected, value: commit });
+      return updateRef({ gitdir, ref, expected, value: commit, searchPath });
     },
     raceMessage: `${folder}: ${ref} is locked or keeps moving; if no git process is running there, remove ${ref}.lock`,
     close: async () => undefined,
   };
-}
-
-/** Whether the main work tree or a linked one has the branch checked out. */
-async function isCheckedOut(gitdir: string, ref: string): Promise<boolean> {
-  const isBare = /^\s*bare\s*=\s*true\s*$/im.test(await readTextOrEmpty(join(gitdir, "config")));
-  const linkedWorkTrees = await readdir(join(gitdir, "worktrees")).catch(() => []);
-  const heads = [
-    ...(isBare ? [] : ["HEAD"]),
-    ...linkedWorkTrees.map((name) => `worktrees/${name}/HEAD`),
-  ];
-  const texts = await Promise.all(
-    heads.map(async (head) => await readTextOrEmpty(join(gitdir, head))),
-  );
-  return texts.some((text) => text.trim() === `ref: ${ref}`);
 }

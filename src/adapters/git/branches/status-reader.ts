@@ -1,5 +1,3 @@
-import { randomUUID } from "node:crypto";
-import { rm } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import type { SourceConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
@@ -13,23 +11,19 @@ import {
   STATUS_FOLDER,
 } from "../../../core/report/fleet/status-file.ts";
 import type { StatusReaderPort } from "../../../ports/status-reader-port.ts";
-import { translateFileError } from "../../files/errors.ts";
 import { CloneCache } from "../clones/cache.ts";
 import { CloneFolder } from "../clones/folder.ts";
 import { findGitdir } from "../local/gitdir.ts";
 import { listLocalRefs } from "../local/ref-files.ts";
-import { listRemoteRefs, openRemote } from "../remote/advertised-refs.ts";
-import { openTransport, type RepositoryOptions } from "../remote/clone-settings.ts";
-import { translateGitError } from "../remote/errors.ts";
+import { openRemote, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { Fetcher } from "../remote/fetcher.ts";
-import { DEFAULT_GIT_LIMITS } from "../remote/limits.ts";
 import { parseRepositoryUrl } from "../remote/location.ts";
 import { findReportRejection, type SignedCommit } from "../signing/commit-verifier.ts";
-import { removeAbandonedFolders } from "../store/abandoned-folders.ts";
 import { createEntryFinder, readEntries } from "../store/commit-writer.ts";
 import { DamagedStoreError } from "../store/errors.ts";
 import { ObjectStore } from "../store/object-store.ts";
 import { type GitRef, HEADS } from "../store/refs.ts";
+import { makeTemporaryFolder } from "../store/temporary-folder.ts";
 
 /** The number of branches in one fetch. It bounds the size of a pack. */
 const BATCH_MAX = 50;
@@ -170,41 +164,25 @@ function openLocalTips(folder: string, options: RepositoryOptions): Tips {
 }
 
 function openRemoteTips(source: SourceConfig, url: string, options: RepositoryOptions): Tips {
-  const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
-  const transport = openTransport({ ...source, url }, options, limits, source.url);
-  const remote = openRemote(url, transport, limits);
+  const remote = openRemote({ ...source, url }, options, source.url);
   const { clones: cache = new CloneCache() } = options;
   const basePath = join(options.workDir, "status", "tips");
-  async function translating<Result>(work: () => Promise<Result>): Promise<Result> {
-    try {
-      return await work();
-    } catch (error) {
-      throw translateGitError(translateFileError(error, basePath), remote);
-    } finally {
-      await transport.release?.();
-    }
-  }
   return {
-    list: async (prefix) => translating(async () => listRemoteRefs(remote, prefix)),
-    async withStore(commits, work) {
-      const gitdir = `${basePath}.new-${randomUUID()}`;
-      const [folder, store] = [new CloneFolder(gitdir), new ObjectStore(gitdir, options)];
-      try {
-        await translating(async () => {
-          await removeAbandonedFolders(basePath);
-          await new Fetcher({ remote, folder, store, cache }).download({
-            wants: commits.map((oid) => ({ ref: "", oid })),
-            depth: 1,
-            filter: `blob:limit=${STATUS_FILE_BYTES_MAX + 1}`,
-            bytesMax: limits.refsBytesMax,
-          });
+    list: async (prefix) => remote.run(basePath, async () => remote.listRefs(prefix)),
+    withStore: async (commits, work) =>
+      remote.run(basePath, async () => {
+        await using cleanUp = new AsyncDisposableStack();
+        const { path } = cleanUp.use(await makeTemporaryFolder(basePath));
+        const [folder, store] = [new CloneFolder(path), new ObjectStore(path, options)];
+        cleanUp.defer(() => store.closePacks());
+        await new Fetcher({ remote, folder, store, cache }).download({
+          wants: commits.map((oid) => ({ ref: "", oid })),
+          depth: 1,
+          filter: `blob:limit=${STATUS_FILE_BYTES_MAX + 1}`,
+          bytesMax: remote.limits.refsBytesMax,
         });
         await work(store);
-      } finally {
-        store.closePacks();
-        await rm(gitdir, { recursive: true, force: true });
-      }
-    },
-    close: async () => transport.close(),
+      }),
+    close: async () => remote[Symbol.asyncDispose](),
   };
 }

@@ -13,10 +13,9 @@ const SMALL_DOWNLOAD_BYTES_MAX = 4 * MIB;
 const CLONE_NAME = /^[0-9a-f]{20}$/;
 
 /** The disk space of a pack that is arriving. */
-interface Download {
+interface Download extends Disposable {
   /** @throws {CloneLimitError} */
   readonly add: (bytes: number) => void;
-  readonly end: () => void;
 }
 
 /**
@@ -76,7 +75,7 @@ export class CloneCache {
         hasMadeRoom = true;
         if (!this.#fits(download.bytes)) throw this.#limitError(url, folder, download.bytes);
       },
-      end: () => void this.#downloads.delete(download),
+      [Symbol.dispose]: () => void this.#downloads.delete(download),
     };
   }
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import pLimit, { type LimitFunction } from "p-limit";
 import { atomicFs } from "../store/atomic-fs.ts";
-import { closePacks } from "../store/pack-reader.ts";
+import { closePacks } from "../store/cat-file.ts";
 import { INCOMING, OWN_PREFIX } from "./pack-writer.ts";
 import { readCloneState } from "./state.ts";
 

@@ -103,7 +103,7 @@ export class PackWriter {
   }
 
   /** Removes what `finish` has not stored. */
-  async discard(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#process?.child.kill("SIGKILL");
     await this.#process?.failure;
     for (const extension of [".pack", ".idx"]) rmSync(this.#path + extension, { force: true });

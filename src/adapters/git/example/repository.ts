@@ -1,5 +1,13 @@
 import fs, { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import {
+  mkdir,
+  mkdtempDisposable,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  writeFile,
+} from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { add, commit, init, setConfig } from "isomorphic-git";
 import type { CommittedEdit, WorkTreeEdit } from "../../../ports/demo-environment.ts";
@@ -34,7 +42,7 @@ export async function seedRepository(seed: SeedOptions): Promise<boolean> {
   try {
     const isCreated = files !== undefined && (await createAtomically(seed, { staging, files }));
     // This also removes what a crashed process left in the staging folder.
-    if (existsSync(repository)) await removeFolder(staging);
+    if (existsSync(repository)) await rm(staging, { recursive: true, force: true, maxRetries: 10 });
     return isCreated;
   } catch (error) {
     throw translateFileError(error, dirname(repository));
@@ -46,12 +54,11 @@ async function createAtomically(
   { repository, branch }: SeedOptions,
   { staging, files }: { readonly staging: string; readonly files: ReadonlyMap<string, string> },
 ): Promise<boolean> {
-  let attemptFolder: string | undefined;
   try {
     await mkdir(staging, { recursive: true });
     // `mkdtemp` uses mode 0700, so the repository goes into a subfolder with normal permissions.
-    attemptFolder = await mkdtemp(join(staging, "try-"));
-    const dir = join(attemptFolder, "repository");
+    await using attempt = await mkdtempDisposable(join(staging, "try-"));
+    const dir = join(attempt.path, "repository");
     await mkdir(dir);
     await initWithHistory(dir, { branch, files });
     await rename(dir, repository);
@@ -60,14 +67,8 @@ async function createAtomically(
     // If the repository exists, another process created it first. That process also removes the
     // staging folder, so any kind of error is expected here.
     if (existsSync(repository)) return false;
-    // A failed cleanup must not hide the original error.
-    if (attemptFolder !== undefined) await removeFolder(attemptFolder).catch(() => undefined);
     throw error;
   }
-}
-
-async function removeFolder(path: string): Promise<void> {
-  await rm(path, { recursive: true, force: true, maxRetries: 10 });
 }
 
 /** Whether the repository is missing and the manifests to copy exist. */

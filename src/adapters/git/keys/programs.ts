@@ -1,11 +1,12 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { translateFileError } from "../../files/errors.ts";
 import { findExecutable } from "../../files/executable.ts";
-import { removeAbandonedFolders } from "../store/abandoned-folders.ts";
+import { makeTemporaryFolder } from "../store/temporary-folder.ts";
 
 const INSTALL_ADVICE = {
+  git: "install Git to commit reports to a local repository",
   ssh: "install OpenSSH (apt-get install openssh-client) to use SSH repositories",
   "ssh-keygen": "install OpenSSH (apt-get install openssh-client) to verify SSH signatures",
   gpgv: "install GnuPG (apt-get install gpgv, brew install gnupg) to verify OpenPGP signatures",
@@ -34,18 +35,13 @@ export async function withPrivateFiles<Result>(
   files: Readonly<Record<string, string | Uint8Array | undefined>>,
   work: (folder: string) => Promise<Result>,
 ): Promise<Result> {
-  const folderPrefix = join(workDir, "keys");
-  let folder: string | undefined;
   try {
-    await removeAbandonedFolders(folderPrefix);
-    folder = await mkdtemp(`${folderPrefix}.new-`);
-    for (const [name, content] of Object.entries(files)) {
-      if (content !== undefined) await writeFile(join(folder, name), content, { mode: 0o600 });
+    await using folder = await makeTemporaryFolder(join(workDir, "keys"));
+    for (const [name, text] of Object.entries(files)) {
+      if (text !== undefined) await writeFile(join(folder.path, name), text, { mode: 0o600 });
     }
-    return await work(folder);
+    return await work(folder.path);
   } catch (error) {
     throw translateFileError(error, workDir);
-  } finally {
-    if (folder !== undefined) await rm(folder, { recursive: true, force: true });
   }
 }

@@ -15,6 +15,7 @@ import type { GitTransport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 import { parseRepositoryUrl } from "./location.ts";
+import { Remote } from "./remote.ts";
 
 /** What a Git repository needs from the environment. `main.ts` reads it. */
 export interface RepositoryOptions extends NetworkSettings, SecretOptions {
@@ -52,11 +53,10 @@ export function openRemoteClone(
   options: RepositoryOptions,
 ): RemoteClone {
   const { url, ref } = target;
-  const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
-  const transport = openTransport({ ...source, url }, options, limits, source.url);
+  const remote = openRemote({ ...source, url }, options, source.url);
   const { clones: cache = new CloneCache(), mayWrite, searchPath } = options;
   const gitdir = locateClone(source, options);
-  return new RemoteClone({ url, ref, gitdir, cache, searchPath, transport, limits, mayWrite });
+  return new RemoteClone({ remote, ref, gitdir, cache, searchPath, mayWrite });
 }
 
 /**
@@ -93,12 +93,26 @@ export function openSeparateConnection(
   return openRemoteClone(source, { url: location.url, ref }, options);
 }
 
-/** @param configuredUrl The URL as written in the configuration, before it was normalized. */
-export function openTransport(
-  source: Partial<SourceConfig> & Pick<SourceConfig, "url">,
+type RemoteConfig = Partial<SourceConfig> & Pick<SourceConfig, "url">;
+
+/**
+ * Opens a connection of its own to a repository. Sends no request.
+ * @param configuredUrl The URL as written in the configuration, before it was normalized.
+ */
+export function openRemote(
+  source: RemoteConfig,
+  options: RepositoryOptions,
+  configuredUrl = source.url,
+): Remote {
+  const limits = { ...DEFAULT_GIT_LIMITS, ...options.limits };
+  return new Remote(source.url, openTransport(source, options, limits, configuredUrl), limits);
+}
+
+function openTransport(
+  source: RemoteConfig,
   options: RepositoryOptions,
   limits: GitLimits,
-  configuredUrl = source.url,
+  configuredUrl: string,
 ): GitTransport {
   const { configFolder, token: _, githubApp, ...otherOptions } = options;
   const secrets = new ServerSecrets("source", configuredUrl, source, options);

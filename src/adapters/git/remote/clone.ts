@@ -21,20 +21,11 @@ import {
   TAGS,
 } from "../store/refs.ts";
 import { expandCommit, shortCommitOf } from "../store/short-commit.ts";
-import type { GitTransport } from "../transport/transport.ts";
-import {
-  findRemoteDefaultBranch,
-  findRemoteTip,
-  listRemoteRefs,
-  openRemote,
-  type Remote,
-} from "./advertised-refs.ts";
 import { DefaultBranch } from "./default-branch.ts";
-import { translateGitError } from "./errors.ts";
 import { Fetcher } from "./fetcher.ts";
-import type { GitLimits } from "./limits.ts";
 import { MissingFiles } from "./missing-files.ts";
 import { pushCommit } from "./push.ts";
+import type { Remote } from "./remote.ts";
 
 /** The history depths at which to search for a commit that the server does not serve by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
@@ -44,13 +35,11 @@ const COMMIT_TIMES_MAX = 1_000;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
 interface CloneOptions {
-  readonly url: string;
+  readonly remote: Remote;
   readonly ref: SourceRef;
   readonly gitdir: string;
   readonly cache: CloneCache;
   readonly searchPath: string;
-  readonly transport: GitTransport;
-  readonly limits: GitLimits;
   readonly mayWrite?: (() => boolean) | undefined;
 }
 
@@ -90,8 +79,7 @@ export class RemoteClone {
   #searchedRefs = "";
 
   constructor(options: CloneOptions) {
-    const { url, gitdir, cache, searchPath } = options;
-    const remote = openRemote(url, options.transport, options.limits);
+    const { remote, gitdir, cache, searchPath } = options;
     const folder = cache.folderAt(gitdir);
     folder.users.add(this);
     const store = new ObjectStore(gitdir, {
@@ -101,10 +89,10 @@ export class RemoteClone {
     [this.#options, this.#remote, this.#folder, this.store] = [options, remote, folder, store];
     this.#fetcher = new Fetcher({ remote, folder, store, cache });
     this.defaultBranch = new DefaultBranch(`${gitdir}.head`, async () =>
-      this.#exclusively(async () => findRemoteDefaultBranch(remote)),
+      this.#exclusively(async () => remote.findDefaultBranch()),
     );
     this.missingFiles = new MissingFiles({
-      url,
+      url: remote.url,
       store,
       fetchObjects: async (oids) => this.#exclusively(async () => this.#fetcher.fetchObjects(oids)),
       findTipTree: async () => {
@@ -152,14 +140,14 @@ export class RemoteClone {
   }
 
   async listTags(): Promise<readonly GitRef[]> {
-    return await this.#exclusively(async () => listRemoteRefs(this.#remote, TAGS));
+    return await this.#exclusively(async () => this.#remote.listRefs(TAGS));
   }
 
   async buildMissingRefError(): Promise<SourceError> {
-    const { url, ref } = this.#options;
-    // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
     return await this.#exclusively(async () =>
-      missingRefError(url, ref, async (prefix) => listRemoteRefs(this.#remote, prefix, 1)),
+      missingRefError(this.#remote.url, this.#options.ref, async (prefix) =>
+        this.#remote.listRefs(prefix),
+      ),
     );
   }
 
@@ -170,7 +158,7 @@ export class RemoteClone {
    * @throws {SourceError} `unreachable` if the new clone is damaged too.
    */
   async withRepair<Result>(work: () => Promise<Result>): Promise<Result> {
-    const { gitdir, url } = this.#options;
+    const { gitdir } = this.#options;
     const { generation } = this.#progress;
     try {
       try {
@@ -183,7 +171,7 @@ export class RemoteClone {
       return await work();
     } catch (error) {
       if (!(error instanceof DamagedStoreError)) throw translateFileError(error, gitdir);
-      const message = `${url}: a fresh clone is incomplete: ${error.message}`;
+      const message = `${this.#remote.url}: a fresh clone is incomplete: ${error.message}`;
       throw new SourceError("unreachable", message, error);
     }
   }
@@ -220,7 +208,7 @@ export class RemoteClone {
 
   /** The tip of another branch, without fetching it. */
   async findTipOfBranch(branch: string): Promise<string | undefined> {
-    return await this.#exclusively(async () => await findRemoteTip(this.#remote, branch));
+    return await this.#exclusively(async () => this.#remote.findTip(branch));
   }
 
   /** Fetches a commit by its id. Returns false if the server refuses, or is unreachable. */
@@ -243,7 +231,7 @@ export class RemoteClone {
     const { ref, gitdir, mayWrite } = this.#options;
     return await this.#exclusively(async () => {
       this.#mayHaveNewLooseObjects = true;
-      return await pushCommit({ ...this.#remote, branch: ref.branch, ...push, gitdir, mayWrite });
+      return await pushCommit(this.#remote, { branch: ref.branch, ...push, gitdir, mayWrite });
     });
   }
 
@@ -255,7 +243,7 @@ export class RemoteClone {
   async close(): Promise<void> {
     this.#folder.users.delete(this);
     if (this.#folder.users.size === 0) this.store.closePacks();
-    await this.#options.transport.close();
+    await this.#remote[Symbol.asyncDispose]();
   }
 
   get #progress(): Progress {
@@ -281,15 +269,7 @@ export class RemoteClone {
   }
 
   async #exclusively<Result>(work: () => Promise<Result>): Promise<Result> {
-    return await this.#queue(async () => {
-      try {
-        return await work();
-      } catch (error) {
-        throw translateGitError(translateFileError(error, this.#options.gitdir), this.#remote);
-      } finally {
-        await this.#options.transport.release?.();
-      }
-    });
+    return await this.#queue(async () => this.#remote.run(this.#options.gitdir, work));
   }
 
   async #fetchHistory<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -299,7 +279,7 @@ export class RemoteClone {
   async #findRemoteRef(): Promise<GitRef | undefined> {
     return await findRef(
       this.#options.ref,
-      async (prefix) => listRemoteRefs(this.#remote, prefix),
+      async (prefix) => this.#remote.listRefs(prefix),
       async (tag) => this.#commitTimes.get(tag.oid) ?? this.#fetchCommitTime(tag),
     );
   }
@@ -318,8 +298,8 @@ export class RemoteClone {
     let commit = await expandCommit(this.store, prefix);
     if (commit === undefined) {
       const wants = [
-        ...(await listRemoteRefs(this.#remote, HEADS)),
-        ...(await listRemoteRefs(this.#remote, TAGS)),
+        ...(await this.#remote.listRefs(HEADS)),
+        ...(await this.#remote.listRefs(TAGS)),
       ];
       const state = JSON.stringify(wants);
       if (wants.length === 0 || state === this.#searchedRefs) return undefined;
@@ -378,7 +358,7 @@ export class RemoteClone {
    * server then sends all older history.
    */
   #historyBytesMax(): number {
-    const { fetchBytesMax } = this.#options.limits;
+    const { fetchBytesMax } = this.#remote.limits;
     return Math.min(fetchBytesMax, HISTORY_MARGIN_BYTES + this.#folder.largestPackBytes);
   }
 
@@ -388,7 +368,7 @@ export class RemoteClone {
    */
   async #fetchCommitWithFallbacks(commit: string): Promise<void> {
     if ((await this.#hasCommit(commit)) || (await this.#tryFetchById(commit))) return;
-    const tag = (await listRemoteRefs(this.#remote, TAGS)).find(({ peeled }) => peeled === commit);
+    const tag = (await this.#remote.listRefs(TAGS)).find(({ peeled }) => peeled === commit);
     if (tag !== undefined) await this.#fetchSnapshot(tag);
     if (await this.#hasCommit(commit)) return;
     const found = await this.#findRemoteRef();
@@ -406,7 +386,7 @@ export class RemoteClone {
       found && ` or in the last ${this.#progress.fetchedDepth} commits of ${found.ref}`;
     throw new SourceError(
       "lost-commit",
-      `${this.#options.url}: commit ${commit} was not found by its SHA${searchedSuffix ?? ""}`,
+      `${this.#remote.url}: commit ${commit} was not found by its SHA${searchedSuffix ?? ""}`,
     );
   }
 

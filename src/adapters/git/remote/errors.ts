@@ -1,24 +1,26 @@
 import { Errors } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { DamagedStoreError } from "../store/errors.ts";
-import type { Remote } from "./advertised-refs.ts";
+import { formatServerMessage, type Server } from "../transport/server-message.ts";
 
-const MESSAGE_LENGTH_MAX = 500;
 const PROTOCOL_ERRORS = [Errors.SmartHttpError, Errors.EmptyServerResponseError, Errors.ParseError];
 const CORRUPTION_ERRORS = [Errors.InternalError, Errors.NotFoundError];
 
+/** Whether isomorphic-git got a response that is not from a Git server. */
+export function isProtocolError(error: unknown): boolean {
+  return PROTOCOL_ERRORS.some((kind) => error instanceof kind);
+}
+
 /** Translates an error of isomorphic-git. Unknown errors are returned unchanged. */
-export function translateGitError(error: unknown, { url, mask }: Remote): unknown {
+export function translateGitError(error: unknown, server: Server): unknown {
   if (error instanceof SourceError || !(error instanceof Error)) return error;
-  const maskedText = mask(error.message).replace(/\s+/g, " ").slice(0, MESSAGE_LENGTH_MAX);
-  if (PROTOCOL_ERRORS.some((kind) => error instanceof kind)) {
+  const { url } = server;
+  const maskedText = formatServerMessage(server.mask(error.message));
+  if (isProtocolError(error)) {
     return new SourceError(
       "not-found",
       `${url}: the response is not from a Git server; check source.url: ${maskedText}`,
     );
-  }
-  if (error instanceof Errors.RemoteCapabilityError) {
-    return new SourceError("unsupported", `${url}: the server does not support shallow clones`);
   }
   if (CORRUPTION_ERRORS.some((kind) => error instanceof kind)) {
     return new DamagedStoreError(maskedText, { cause: error });

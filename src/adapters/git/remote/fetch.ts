@@ -1,9 +1,10 @@
+import { getRemoteInfo2 } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { GitRef } from "../store/refs.ts";
 import { PackStream } from "../transport/pack-stream.ts";
-import { PKT_FLUSH, parsePktLines, renderPktLine, textOfPkt } from "../transport/pkt-line.ts";
-import { bodyFrom, bytesOf, isomorphicGitUrl } from "../transport/transport.ts";
-import type { Remote } from "./advertised-refs.ts";
+import { PKT_FLUSH, renderPktLine } from "../transport/pkt-line.ts";
+import { bodyFrom, isomorphicGitUrl } from "../transport/transport.ts";
+import type { Remote } from "./remote.ts";
 
 export const NO_FILES = "blob:none";
 
@@ -51,8 +52,7 @@ interface Offer {
 
 /**
  * Asks for a pack, and passes on its bytes as they arrive. isomorphic-git would collect them in
- * memory, and knows no filters. `git fetch` would bypass the transport's rules for hosts, redirects,
- * proxies and credentials.
+ * memory, and knows no filters. `git fetch` takes too long to start: see the README of `adapters`.
  *
  * @see https://git-scm.com/docs/protocol-v2#_fetch
  * @see https://git-scm.com/docs/pack-protocol#_packfile_negotiation
@@ -104,25 +104,13 @@ function chooseFilter(wanted: string, { isVersion2, capabilities }: Offer): stri
 }
 
 async function readOffer({ url, http }: Remote): Promise<Offer> {
-  const response = await http.request({
-    method: "GET",
-    url: `${isomorphicGitUrl(url)}/info/refs?service=${SERVICE}`,
-    headers: VERSION_2,
-  });
-  const [first, ...others] = (parsePktLines(await bytesOf(response.body)) ?? [])
-    .map(textOfPkt)
-    .filter((line) => line !== "" && !line.startsWith("# service=") && line !== "version 1");
-  if (first === "version 2") {
-    const features = others.find((line) => line.startsWith("fetch="))?.slice("fetch=".length);
-    return { isVersion2: true, capabilities: new Set(features?.split(" ")), refs: new Map() };
-  }
-  const [firstRef = "", capabilities] = first?.split("\0") ?? [];
-  if (capabilities === undefined) {
-    const message = `${url}: the response is not from a Git server; check source.url`;
-    throw new SourceError("not-found", message);
-  }
-  const refs = [firstRef, ...others].map((line) => [line.slice(41), line.slice(0, 40)] as const);
-  return { isVersion2: false, capabilities: new Set(capabilities.split(" ")), refs: new Map(refs) };
+  const info = await getRemoteInfo2({ http, url: isomorphicGitUrl(url) });
+  const isVersion2 = info.protocolVersion === 2;
+  const names = isVersion2
+    ? String(info.capabilities["fetch"]).split(" ")
+    : Object.keys(info.capabilities);
+  const refs = new Map(info.refs?.map(({ ref, oid }) => [ref, oid]));
+  return { isVersion2, capabilities: new Set(names), refs };
 }
 
 function renderVersion2(request: PackRequest): readonly Buffer[] {

@@ -10,8 +10,8 @@ import { DamagedStoreError } from "../store/errors.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 import { type GitRef, peelRef } from "../store/refs.ts";
 import { RefusalError } from "../transport/server-message.ts";
-import type { Remote } from "./advertised-refs.ts";
 import { fetchPack, NO_FILES, type PackRequest, type PackResponse } from "./fetch.ts";
+import type { Remote } from "./remote.ts";
 
 /** New commits bring their small files, which saves most of them a second request. */
 const SMALL_FILES = "blob:limit=65536";
@@ -97,8 +97,8 @@ export class Fetcher {
     folder.removeAbandonedPacks();
     const git = await store.findGit();
     const { gitdir, generation } = folder;
-    const writer = new PackWriter({ gitdir, url, git, watchMemory: cache.watchMemory });
-    const download = cache.startDownload(folder, url);
+    await using writer = new PackWriter({ gitdir, url, git, watchMemory: cache.watchMemory });
+    using download = cache.startDownload(folder, url);
     let bytes = 0;
     try {
       const response = await fetchPack(remote, request, async (chunk) => {
@@ -118,9 +118,6 @@ export class Fetcher {
       // Another ref, or another process with the same work folder, has cleared the clone.
       if (folder.generation === generation && !isMissingFile(error)) throw error;
       throw new DamagedStoreError("the clone was replaced during a fetch", { cause: error });
-    } finally {
-      download.end();
-      await writer.discard();
     }
   }
 

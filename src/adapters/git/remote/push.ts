@@ -1,15 +1,15 @@
 import { packObjects } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { withoutTrailing } from "../../../core/model/base/text.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
+import { HEADS } from "../store/refs.ts";
 import { PKT_FLUSH, parsePktLines, renderPktLine, textOfPkt } from "../transport/pkt-line.ts";
+import { formatServerMessage } from "../transport/server-message.ts";
 import { bodyFrom, bytesOf } from "../transport/transport.ts";
-import { findRemoteTip, type Remote } from "./advertised-refs.ts";
+import { isProtocolError } from "./errors.ts";
+import type { Remote } from "./remote.ts";
 
-const MESSAGE_LENGTH_MAX = 500;
-
-interface PushRequest extends Remote {
+interface PushRequest {
   readonly gitdir: string;
   readonly branch: string;
   readonly commit: WrittenCommit;
@@ -32,24 +32,26 @@ export function requireLease(mayWrite: PushRequest["mayWrite"]): void {
  * @returns false if the branch has moved, so that the caller must fetch and commit again.
  * @throws {SourceError} `push-refused`, with the server's message.
  */
-export async function pushCommit(request: PushRequest): Promise<boolean> {
+export async function pushCommit(remote: Remote, request: PushRequest): Promise<boolean> {
   const { gitdir, branch, expected } = request;
   const { commit, newObjectIds } = request.commit;
-  const ref = `refs/heads/${branch}`;
-  const tipBeforePush = await readRefForPush(request, ref);
+  const refs = await remote.listAllRefs("push").catch((error: unknown) => {
+    throw isProtocolError(error) ? invalidResponseError(remote.url) : error;
+  });
+  const tipBeforePush = refs.find(({ ref }) => ref === HEADS + branch)?.oid;
   if (tipBeforePush !== expected) return tipBeforePush === commit;
   // All of these objects are loose, so no pack is loaded.
   const { packfile } = await packObjects({ fs: atomicFs, gitdir, oids: [...newObjectIds] });
   if (packfile === undefined) throw new Error("the library made no pack");
   requireLease(request.mayWrite);
-  const rejection = await updateRemoteRef(request, ref, packfile);
+  const rejection = await updateRemoteRef(remote, request, packfile);
   if (rejection === undefined) return true;
-  const tip = await findRemoteTip(request, branch);
+  const tip = await remote.findTip(branch);
   if (tip === commit || tip !== expected) return tip === commit;
-  const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, MESSAGE_LENGTH_MAX);
+  const reason = formatServerMessage(remote.mask(rejection));
   throw new SourceError(
     "push-refused",
-    `${request.url}: the server rejected the push to ${branch}: ${withoutTrailing(reason, ". \t\r\n")}; ${advisePush(reason)}`,
+    `${remote.url}: the server rejected the push to ${branch}: ${reason}; ${advisePush(reason)}`,
   );
 }
 
@@ -58,29 +60,9 @@ const NO_COMMIT = "0".repeat(40);
 const CAPABILITIES = "report-status side-band-64k agent=lockstep";
 
 /**
- * The branch's tip as `git-receive-pack` advertises it, or `undefined` if it does not exist.
- *
- * @throws {SourceError} `unreachable` if the response is not from Git.
- * @see https://git-scm.com/docs/http-protocol#_smart_server_response
- */
-async function readRefForPush({ url, http }: Remote, ref: string): Promise<string | undefined> {
-  const response = await http.request({
-    url: `${url}/info/refs?service=${SERVICE}`,
-    method: "GET",
-    headers: {},
-  });
-  const lines = parsePktLines(await bytesOf(response.body)) ?? [];
-  const [first] = lines;
-  if (first === undefined || textOfPkt(first) !== `# service=${SERVICE}`) {
-    throw invalidResponseError(url);
-  }
-  const refs = lines.slice(1).map((line) => textOfPkt(line).split("\0")[0] ?? "");
-  return refs.find((line) => line.slice(NO_COMMIT.length + 1) === ref)?.slice(0, NO_COMMIT.length);
-}
-
-/**
  * Sends one pack and moves one branch. The server compares the tip with `expected` atomically, so
- * even a non-fast-forward push cannot overwrite a concurrent one.
+ * even a non-fast-forward push cannot overwrite a concurrent one. `git push` and isomorphic-git choose
+ * the objects themselves, and may then need files that a partial clone lacks.
  *
  * @param pack The objects of the commit that the server lacks.
  * @returns the message of the server and its hooks if the push was rejected.
@@ -88,10 +70,11 @@ async function readRefForPush({ url, http }: Remote, ref: string): Promise<strin
  * @see https://git-scm.com/docs/pack-protocol#_pushing_data_to_a_server
  */
 async function updateRemoteRef(
-  { url, http, expected, commit }: PushRequest,
-  ref: string,
+  { url, http }: Remote,
+  { branch, expected, commit }: PushRequest,
   pack: Uint8Array,
 ): Promise<string | undefined> {
+  const ref = HEADS + branch;
   const command = `${expected ?? NO_COMMIT} ${commit.commit} ${ref}\0${CAPABILITIES}`;
   const response = await http.request({
     url: `${url}/${SERVICE}`,

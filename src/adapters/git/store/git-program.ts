@@ -16,8 +16,8 @@ const SETTINGS = [
 ];
 
 /**
- * Git only indexes and reads packs. It gets no credentials and no user's configuration, and may use no
- * protocol, so even a local partial clone cannot make it contact a server.
+ * Git only works on files. It gets no credentials and no user's configuration, and may use no protocol,
+ * so even a local partial clone cannot make it contact a server.
  */
 const VARIABLES = {
   GIT_ALLOW_PROTOCOL: "none",

@@ -1,15 +1,12 @@
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { once } from "../../../core/model/base/memoize.ts";
 import { checkFileSize } from "../../files/folder-source.ts";
 import { atomicFs } from "./atomic-fs.ts";
+import { closePacks, type GitObject, readWithGit } from "./cat-file.ts";
 import { DamagedStoreError } from "./errors.ts";
 import { findGit } from "./git-program.ts";
-import { readLoose } from "./loose-object.ts";
-import { closePacks, type GitObject, readPacked } from "./pack-reader.ts";
 
 /** isomorphic-git never evicts a pack from its cache, so that is dropped after serving this many bytes. */
 const SERVED_BYTES_MAX = 256 * 1024 * 1024;
@@ -33,7 +30,6 @@ export class ObjectStore {
   readonly #pendingReads = new Map<string, Promise<GitObject | undefined>>();
   #libraryCache = {};
   #servedBytes = 0;
-  #hasPacks = false;
 
   constructor(gitdir: string, options: StoreOptions) {
     this.gitdir = gitdir;
@@ -46,7 +42,6 @@ export class ObjectStore {
     closePacks(this.gitdir);
     this.#libraryCache = {};
     this.#servedBytes = 0;
-    this.#hasPacks = false;
   }
 
   /**
@@ -85,23 +80,7 @@ export class ObjectStore {
 
   async #load(oid: string): Promise<GitObject | undefined> {
     const git = await this.findGit();
-    const isLoose = existsSync(`${this.gitdir}/objects/${oid.slice(0, 2)}/${oid.slice(2)}`);
-    if (isLoose) {
-      // Yields to the event loop, as `#loadWithLibrary` does.
-      await setImmediate();
-      return readLoose(this.gitdir, oid) ?? this.#loadWithLibrary(oid);
-    }
-    if (git === undefined || !this.#checkForPacks()) return this.#loadWithLibrary(oid);
-    return readPacked(git, this.gitdir, oid);
-  }
-
-  #checkForPacks(): boolean {
-    try {
-      this.#hasPacks ||= readdirSync(join(this.gitdir, "objects/pack")).length > 0;
-    } catch {
-      // isomorphic-git then reports the missing object, or the folder that cannot be read.
-    }
-    return this.#hasPacks;
+    return git === undefined ? this.#loadWithLibrary(oid) : readWithGit(git, this.gitdir, oid);
   }
 
   async #loadWithLibrary(oid: string): Promise<GitObject | undefined> {

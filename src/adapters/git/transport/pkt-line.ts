@@ -14,20 +14,30 @@ export function renderPktLine(text: string | Buffer): Buffer {
 /** Ends a group of lines. */
 export const PKT_FLUSH = Buffer.from("0000", "latin1");
 
-/** The data of each pkt-line (empty for a flush), or `undefined` if the bytes are truncated or malformed. */
-export function parsePktLines(bytes: Buffer): readonly Buffer[] | undefined {
+/**
+ * The data of each complete pkt-line, and the start of one that is cut off. A flush or the end of a
+ * section is an empty line. Returns `undefined` if the bytes are malformed.
+ */
+export function splitPktLines(
+  bytes: Buffer,
+): { readonly lines: readonly Buffer[]; readonly rest: Buffer } | undefined {
   const lines: Buffer[] = [];
   let offset = 0;
-  while (offset < bytes.length) {
-    const lengthHex = bytes.toString("latin1", offset, offset + LENGTH_BYTES);
-    if (!/^[0-9a-f]{4}$/i.test(lengthHex)) return undefined;
-    const length = Number.parseInt(lengthHex, 16) || PKT_FLUSH.length;
-    // The special packets of protocol version 2 (lengths 1 and 2) are not supported.
-    if (length < LENGTH_BYTES || offset + length > bytes.length) return undefined;
-    lines.push(bytes.subarray(offset + LENGTH_BYTES, offset + length));
-    offset += length;
+  while (offset + LENGTH_BYTES <= bytes.length) {
+    const hex = bytes.toString("latin1", offset, offset + LENGTH_BYTES);
+    if (!/^[0-9a-f]{4}$/i.test(hex)) return undefined;
+    const end = offset + Math.max(Number.parseInt(hex, 16), LENGTH_BYTES);
+    if (end > bytes.length) break;
+    lines.push(bytes.subarray(offset + LENGTH_BYTES, end));
+    offset = end;
   }
-  return lines;
+  return { lines, rest: bytes.subarray(offset) };
+}
+
+/** The lines of a whole response, or `undefined` if it is truncated or malformed. */
+export function parsePktLines(bytes: Buffer): readonly Buffer[] | undefined {
+  const split = splitPktLines(bytes);
+  return split?.rest.length === 0 ? split.lines : undefined;
 }
 
 /** The text of a line without the line feed that may end it. */

@@ -5,6 +5,12 @@ const QUOTE_LENGTH_MAX = 500;
 /** Larger responses hold a pack or a list of refs, and are not searched for an error. */
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
+export interface Server {
+  readonly url: string;
+  /** Removes the credentials in use from a text. */
+  mask(text: string): string;
+}
+
 /**
  * A server's text as one short, printable line. The caller must mask it first, because masking would
  * miss a credential that the truncation has cut in half.

@@ -1,7 +1,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
-import { PKT_FLUSH } from "./pkt-line.ts";
+import { PKT_FLUSH, splitPktLines } from "./pkt-line.ts";
 import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
 import type { RequestLimits } from "./transport.ts";
 
@@ -50,24 +50,21 @@ export class SshSession {
   /** Reads up to the first flush packet. */
   async readAdvertisement(requestLimits: RequestLimits): Promise<readonly Buffer[]> {
     const chunks: Buffer[] = [];
-    let unparsedBytes = Buffer.alloc(0);
+    let rest: Buffer = Buffer.alloc(0);
     for await (const chunk of this.#read(requestLimits)) {
       chunks.push(chunk);
-      unparsedBytes = Buffer.concat([unparsedBytes, chunk]);
-      while (unparsedBytes.length >= PKT_FLUSH.length) {
-        // Each packet starts with its length in four hex digits. A flush packet is just `0000`.
-        const length = Number(`0x${unparsedBytes.toString("latin1", 0, PKT_FLUSH.length)}`);
-        if (length === 0) return this.#throwOnErrorPacket(chunks, true);
-        if (Number.isNaN(length)) {
-          const serverText = formatServerMessage(maskCredentials(unparsedBytes.toString("utf8")));
-          throw this.abort(
-            "unsupported",
-            `the server's login shell printed text instead of Git data: ${serverText}`,
-          );
-        }
-        if (length > unparsedBytes.length) break;
-        unparsedBytes = unparsedBytes.subarray(length);
+      const bytes = Buffer.concat([rest, chunk]);
+      const split = splitPktLines(bytes);
+      if (split === undefined) {
+        const serverText = formatServerMessage(maskCredentials(bytes.toString("utf8")));
+        throw this.abort(
+          "unsupported",
+          `the server's login shell printed text instead of Git data: ${serverText}`,
+        );
       }
+      const hasFlush = split.lines.some((line) => line.length === 0);
+      if (hasFlush) return this.#throwOnErrorPacket(chunks, true);
+      rest = split.rest;
     }
     this.#throwOnErrorPacket(chunks, true);
     throw await this.#errorAfterExit(true);
@@ -95,9 +92,9 @@ export class SshSession {
    */
   async end(): Promise<void> {
     if (this.#child.stdin.writable) this.#child.stdin.end(PKT_FLUSH);
-    const timer = setTimeout(() => this.abort("timed-out", "ssh did not exit"), EXIT_TIMEOUT_MS);
+    using timers = new DisposableStack();
+    timers.use(this.#abortAfter(EXIT_TIMEOUT_MS));
     await this.#exitCode;
-    clearTimeout(timer);
   }
 
   /** Kills ssh. A pending read throws the returned error. */
@@ -110,8 +107,9 @@ export class SshSession {
   }
 
   async *#read({ timeoutMs, responseBytesMax }: RequestLimits): AsyncGenerator<Buffer> {
-    const totalTimer = this.#abortAfter(timeoutMs);
-    const idleTimer = this.#abortAfter(this.#command.idleTimeoutMs);
+    using timers = new DisposableStack();
+    timers.use(this.#abortAfter(timeoutMs));
+    const idleTimer = timers.use(this.#abortAfter(this.#command.idleTimeoutMs));
     let size = 0;
     try {
       for (
@@ -129,9 +127,6 @@ export class SshSession {
       await this.#exitCode;
     } catch (error) {
       throw this.#abortReason ?? error;
-    } finally {
-      clearTimeout(totalTimer);
-      clearTimeout(idleTimer);
     }
   }
 

@@ -4,7 +4,7 @@ import { checkFileSize } from "../../files/folder-source.ts";
 import { DamagedStoreError } from "./errors.ts";
 import { type GitProcess, startGit } from "./git-program.ts";
 
-export const OBJECT_TYPES = ["blob", "commit", "tree", "tag"] as const;
+const OBJECT_TYPES = ["blob", "commit", "tree", "tag"] as const;
 
 export interface GitObject {
   readonly type: (typeof OBJECT_TYPES)[number];
@@ -27,14 +27,14 @@ interface Read {
 }
 
 /** The readers by Git folder. They are global, so that all users of a folder share one process. */
-const readers = new Map<string, PackReader>();
+const readers = new Map<string, CatFile>();
 
 /**
  * Reads an object with `git cat-file`, which maps only the parts of a pack that it needs.
  * @throws {SourceError} `too-large` over 128 MiB.
  * @throws {DamagedStoreError}
  */
-export async function readPacked(
+export async function readWithGit(
   program: string,
   gitdir: string,
   oid: string,
@@ -51,7 +51,7 @@ export function closePacks(gitdir: string): void {
 
 function submit(program: string, gitdir: string, read: Read): void {
   try {
-    const reader = readers.get(gitdir) ?? new PackReader(program, gitdir);
+    const reader = readers.get(gitdir) ?? new CatFile(program, gitdir);
     readers.set(gitdir, reader);
     reader.add(read);
   } catch (error) {
@@ -60,7 +60,7 @@ function submit(program: string, gitdir: string, read: Read): void {
 }
 
 /** @see https://git-scm.com/docs/git-cat-file#_batch_output */
-class PackReader {
+class CatFile {
   readonly #program: string;
   readonly #gitdir: string;
   readonly #process: GitProcess;

@@ -1,11 +1,11 @@
-import { mkdir, readdir, rm, stat } from "node:fs/promises";
+import { mkdir, mkdtempDisposable, readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
 /** A temporary folder older than this was left by a crashed process. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
-/** Removes the temporary folders (`<basePath>.new-…`) that crashed processes left. */
-export async function removeAbandonedFolders(basePath: string): Promise<void> {
+/** Creates the folder `<basePath>.new-…`, and removes those that crashed processes left. */
+export async function makeTemporaryFolder(basePath: string): ReturnType<typeof mkdtempDisposable> {
   const parent = dirname(basePath);
   await mkdir(parent, { recursive: true });
   const temporaryFolders = (await readdir(parent)).filter((name) =>
@@ -15,6 +15,7 @@ export async function removeAbandonedFolders(basePath: string): Promise<void> {
     const path = join(parent, name);
     if (await isAbandoned(path)) await rm(path, { recursive: true, force: true });
   }
+  return mkdtempDisposable(`${basePath}.new-`);
 }
 
 async function isAbandoned(path: string): Promise<boolean> {
