@@ -1,5 +1,5 @@
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { SourceError } from "../../../src/core/model/base/errors.ts";
 import {
@@ -142,4 +142,17 @@ describe.each([
       expect(checkCount).toBe(fixture.server.requests.length);
     });
   });
+});
+
+test("a local partial clone does not fetch its missing files from its origin", async () => {
+  const { folder } = await fixture.makeRepository();
+  await git(folder, ["config", "uploadpack.allowFilter", "true"]);
+  const tip = await commitFiles(folder, { files: { a: "1" } });
+  const origin = `${other.url}/${basename(folder)}`;
+  const options = ["--bare", "--filter=blob:none", `--config=http.sslCAInfo=${caFile}`];
+  await git(fixture.root, ["clone", ...options, origin, "partial.git"]);
+  otherLogins = [];
+  const source = fixture.openSource("partial.git");
+  expect(await errorOf(readFileAt(source, tip, "a"))).toMatch(/^not-found: /);
+  expect(otherLogins).toEqual([]);
 });
