@@ -12,6 +12,7 @@ import { makeServedFixture, type ServedFixture } from "../../support/git/git-fix
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { BRANCH, instantClock, reportChange } from "../../support/git/report-branch.ts";
 import { makeSshKey, verifyCommit } from "../../support/git/ssh-key.ts";
+import { ENVIRONMENT } from "../../support/real/environment.ts";
 
 const run = promisify(execFile);
 const COMMITTER = { name: "Bot of Zoë", email: "lockstep@demo" };
@@ -38,7 +39,7 @@ function connectionOptions(): Parameters<typeof openReportBranch>[2] {
     token: undefined,
     httpsProxy: undefined,
     noProxy: undefined,
-    searchPath: "",
+    searchPath: ENVIRONMENT.path,
   };
   return {
     workDir: join(folder, "work"),
