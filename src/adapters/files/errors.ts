@@ -23,7 +23,7 @@ export function errorCode(error: unknown): string | undefined {
 }
 
 /** The system call that failed, such as `open`. */
-export function syscallOf(error: unknown): string | undefined {
+function syscallOf(error: unknown): string | undefined {
   return error instanceof Error && "syscall" in error ? String(error.syscall) : undefined;
 }
 

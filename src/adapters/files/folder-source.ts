@@ -216,7 +216,7 @@ async function hashInputOf(file: string, stats: Stats): Promise<Uint8Array | str
 }
 
 const MIB = 1024 * 1024;
-export const FILE_BYTES_MAX: number = 128 * MIB;
+const FILE_BYTES_MAX: number = 128 * MIB;
 
 /** @throws {SourceError} `too-large` */
 export function checkFileSize(sizeBytes: number): void {
