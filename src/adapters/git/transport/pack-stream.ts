@@ -1,6 +1,6 @@
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { textOfPkt } from "./pkt-line.ts";
-import { formatServerMessage, serverError } from "./server-message.ts";
+import { formatServerMessage, type Server, serverError } from "./server-message.ts";
 
 const LENGTH_BYTES = 4;
 const PACK_BAND = 1;
@@ -8,13 +8,9 @@ const ERROR_BAND = 3;
 /** The limit for everything in a response but the pack. */
 const TEXT_BYTES_MAX = 32 * 1024 * 1024;
 
-interface Server {
-  readonly url: string;
-  readonly mask: (text: string) => string;
-}
-
 /**
  * Splits the response to a fetch, of protocol version 0 or 2, into its lines and the bytes of its pack.
+ * It does not wait for whole lines of the pack, because joining their chunks would raise the peak memory.
  * @see https://git-scm.com/docs/protocol-capabilities#_side_band_side_band_64k
  */
 export class PackStream {
@@ -67,11 +63,13 @@ export class PackStream {
   }
 
   #handleText(line: Buffer): void {
-    const { url, mask } = this.#server;
+    const server = this.#server;
     const text = textOfPkt(line);
-    if (text.startsWith("ERR ")) throw serverError(url, mask(text.slice("ERR ".length)), false);
+    if (text.startsWith("ERR ")) {
+      throw serverError(server.url, server.mask(text.slice("ERR ".length)), false);
+    }
     if (line[0] === ERROR_BAND) {
-      const message = `${url}: the server aborted the transfer: ${formatServerMessage(mask(text))}`;
+      const message = `${server.url}: the server aborted the transfer: ${formatServerMessage(server.mask(text))}`;
       throw new SourceError("unreachable", message);
     }
     const [, word, commit] = /^(shallow|unshallow) ([0-9a-f]{40})$/.exec(text) ?? [];
