@@ -77,7 +77,11 @@ function licenseOf(folder: string): string {
 
 // Node spends most of an unbundled start on resolving and reading more than a thousand small files.
 export default defineConfig({
-  input: { main: "src/bin.ts", "script-worker": "src/adapters/scripts/script-worker.ts" },
+  input: {
+    main: "src/bin.ts",
+    worker: "src/worker.ts",
+    "script-worker": "src/adapters/scripts/script-worker.ts",
+  },
   platform: "node",
   external: [
     // Very large, and loaded only for a kubeconfig with an `auth-provider`.

@@ -10,7 +10,6 @@ import {
 import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
-import { finish } from "../../src/core/manifests/yaml/steps.ts";
 import { type Json, type PathSegment, valueAt } from "../../src/core/model/object/json.ts";
 import { changedLines, commentsAbove, linesOfEditedNode } from "../support/adopt/changed-lines.ts";
 import { drawLiveEdit, type LiveEdit } from "../support/adopt/live-edit-generator.ts";
@@ -78,9 +77,7 @@ test("adopting writes exactly the live value, and changes no other line", async 
       const manifest = manifests[edit.document];
       if (manifest === undefined) throw new Error(text);
       const drift = driftOf(edit, values, manifest.id);
-      const plan = finish(
-        planAdoption({ manifests, files: new Map([[FILE, text]]), drifts: [drift] }),
-      );
+      const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts: [drift] });
       const adoptedText = plan.files.get(FILE);
       const outcome = plan.unadopted[0]?.reason ?? "edited";
       outcomeCounts.set(outcome, (outcomeCounts.get(outcome) ?? 0) + 1);
@@ -119,7 +116,7 @@ test("with several edits of one file, exactly those reported as edited are appli
         const id = manifests[edit.document]?.id ?? NO_ID;
         return { ...driftOf(edit, values, id), edit };
       });
-      const plan = finish(planAdoption({ manifests, files: new Map([[FILE, text]]), drifts }));
+      const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
       // Removals go last, and from the end of each list, so that no index shifts.
       const appliedEdits = plan.edited
         .map(({ drift }) => drift.edit)

@@ -6,7 +6,6 @@ import type { ParsedManifest } from "../../src/core/manifests/manifest.ts";
 import { assembleManifests } from "../../src/core/manifests/parsing/assembly.ts";
 import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
-import { finish } from "../../src/core/manifests/yaml/steps.ts";
 import { base64Of } from "../../src/core/model/base/encoding.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 
@@ -98,14 +97,12 @@ describe("reading arbitrary files", () => {
             { path: ".lockstepignore", kind: "file", oid: "i" },
             { path: "k/kustomization.yaml", kind: "file", oid: "k" },
           ];
-          const selected = finish(
-            selectFiles(entries, {
-              markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
-              path: ".",
-              reportsPath: "reports",
-              textOf: (each) => (each.includes("link") ? target : text),
-            }),
-          );
+          const selected = selectFiles(entries, {
+            markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
+            path: ".",
+            reportsPath: "reports",
+            textOf: (each) => (each.includes("link") ? target : text),
+          });
           const unexpectedFiles = selected.plain.filter(
             ({ path: each }) => !paths.some((inputPath) => inputPath === each),
           );

@@ -1,15 +1,16 @@
 import { posix } from "node:path";
 import type { AdoptableDrift, UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
-import { generatorEdits, generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
+import { type EditScope } from "../../core/drift/adopt/built/candidates.ts";
+import { generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
 import { hashesIn } from "../../core/drift/adopt/built/hashes.ts";
 import type { ChartValues } from "../../core/drift/adopt/built/helm-values.ts";
-import { localFilesOf, manifestEdits, overlayEdits } from "../../core/drift/adopt/built/overlay.ts";
+import { localFilesOf } from "../../core/drift/adopt/built/overlay.ts";
 import {
   findRenderedField,
   imageChangeOf,
   type RenderedField,
 } from "../../core/drift/adopt/built/render-comparison.ts";
-import type { SourceEdits, SourceText } from "../../core/drift/adopt/built/source-edit.ts";
+import type { SourceText } from "../../core/drift/adopt/built/source-edit.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf } from "../../core/manifests/files/source-tree.ts";
@@ -26,9 +27,6 @@ const PRINT_VALUES_TEMPLATE = {
   path: "templates/zz-lockstep-values.yaml",
   text: "values: {{ toJson .Values | b64enc }}\n",
 };
-
-/** The edits to try for a field, or why the build has no file that may be edited. */
-type CandidateEdits = SourceEdits | UnadoptedReason;
 
 export interface EditContext {
   readonly draft: DraftCommit;
@@ -61,11 +59,12 @@ export async function isSetByStackSettings(
   );
 }
 
-export async function findOverlayEdits(
+/** Where to look for edits of a field, or why the build has no file that may be edited. */
+export async function findOverlayScope(
   field: RenderedField,
   { path, overlay: stackOverlay }: SelectedFile,
   { draft, sharedFiles }: EditContext,
-): Promise<CandidateEdits> {
+): Promise<EditScope | UnadoptedReason> {
   if (sharedFiles.isBuildShared(path)) return "shared-base";
   // A generated kustomization is not in Git, so only the manifests that it lists can be edited.
   const resources = stackOverlay?.resources;
@@ -79,18 +78,13 @@ export async function findOverlayEdits(
       : await draft.open(referencedPath);
     if (file !== undefined) files.push(file);
   }
-  if (overlay === undefined) return manifestEdits(field, files);
+  if (overlay === undefined) return { kind: "manifests", field, files };
   const texts = new Map<string, string>();
   for (const file of generatorFilesOf(field, overlay)) {
     const text = sharedFiles.isFileShared(file, path) ? undefined : await draft.readText(file);
     if (text !== undefined) texts.set(file, text);
   }
-  return concat(generatorEdits(field, overlay, texts), overlayEdits(field, overlay, files));
-}
-
-function* concat(first: SourceEdits, second: SourceEdits): SourceEdits {
-  yield* first;
-  yield* second;
+  return { kind: "overlay", field, overlay, files, texts };
 }
 
 /**

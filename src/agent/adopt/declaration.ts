@@ -4,7 +4,6 @@ import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import {
   findInlineValues,
   type InlineValues,
-  inlineValuesEdits,
   overlapsVariable,
 } from "../../core/drift/adopt/built/declared-values.ts";
 import { compareRenders } from "../../core/drift/adopt/built/render-comparison.ts";
@@ -18,7 +17,6 @@ import {
 import { folderOf, isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -28,13 +26,15 @@ import {
   valueAt,
 } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { offload } from "../../workers/pool.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { finishInSlices, iterateInSlices, takeTurn } from "../runtime/turns.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
+import { findEdits } from "./candidates.ts";
 import { type DraftCommit, readEditable } from "./draft-commit.ts";
 import { draftSource } from "./draft-source.ts";
 import { SharedFiles } from "./shared-files.ts";
@@ -130,11 +130,9 @@ export class DeclarationEditor {
     const { file, options } = this.#parentBuild;
     const files = await this.#openUnsharedFiles();
     const overlay = files.find(({ path }) => path === file.path && KUSTOMIZATION_FILE.test(path));
-    const triedTexts = new Set<string>();
-    for await (const edit of iterateInSlices(inlineValuesEdits(before, change, files, overlay))) {
-      if (triedTexts.size === TRIALS_MAX) break;
-      if (triedTexts.has(edit.text)) continue;
-      triedTexts.add(edit.text);
+    const { objects: _, ...inline } = before;
+    const scope = { kind: "inline-values", inline, change, files, overlay } as const;
+    for (const edit of await findEdits(scope, TRIALS_MAX)) {
       const objects = await this.#draft.render([file], edit, options);
       const after = await findRenderedValues(objects, this.#request.setup.config);
       if (after === undefined || !changesOnlyValues(before, after, change)) continue;
@@ -178,9 +176,12 @@ export class DeclarationEditor {
       .slice(0, FILES_MAX)) {
       const text = await this.#read(path);
       if (!text.includes(folder)) continue;
-      const steps = findDefinitions({ path, text }, [parent.tool.id.kind]);
-      count += (await finishAsync(steps, takeTurn)).filter(({ document }) => {
-        const spec = valueAt(document.value, "spec");
+      await takeTurn();
+      const definitions = await offload(text.length, findDefinitions, { path, text }, [
+        parent.tool.id.kind,
+      ]);
+      count += definitions.filter(({ value }) => {
+        const spec = valueAt(value, "spec");
         return [spec, valueAt(spec, "source"), ...listAt(spec, "sources")]
           .flatMap((each) => textAt(each, "path") ?? [])
           .some((each) => normalizeFolder(each) === folder);
@@ -222,7 +223,15 @@ async function findRenderedValues(
   { name, parent }: StackConfig,
 ): Promise<RenderedDeclaration | undefined> {
   if (objects === undefined || parent?.tool === undefined) return undefined;
-  const inline = await finishInSlices(findInlineValues(objects, parent.tool.id, name));
+  const { id } = parent.tool;
+  const namesakes = objects.filter((each) => each.id.name === id.name);
+  const inline = await offload(
+    JSON.stringify(namesakes).length,
+    findInlineValues,
+    namesakes,
+    id,
+    name,
+  );
   return inline && { ...inline, objects };
 }
 

@@ -7,7 +7,7 @@ import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { finishInSlices } from "../runtime/turns.ts";
+import { offload } from "../../workers/pool.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { decodeEditableText } from "../source/editable-text.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
@@ -49,7 +49,7 @@ export class DraftCommit {
     const entry = this.entries.get(path);
     if (entry?.kind === "file" && !this.#openedFiles.has(path)) {
       const text = await readEditable(this.#source, entry.oid);
-      this.#openedFiles.set(path, await finishInSlices(parseSourceText(path, text)));
+      this.#openedFiles.set(path, await offload(text?.length ?? 0, parseSourceText, path, text));
     }
     return this.#openedFiles.get(path);
   }
@@ -78,7 +78,7 @@ export class DraftCommit {
 
   async acceptEdit({ path, text }: FileText): Promise<void> {
     this.#editedFiles.set(path, text);
-    this.#openedFiles.set(path, await finishInSlices(parseSourceText(path, text)));
+    this.#openedFiles.set(path, await offload(text.length, parseSourceText, path, text));
   }
 
   /** Renders with other Helm settings from now on. */

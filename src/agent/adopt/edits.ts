@@ -21,8 +21,8 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Edge } from "../../core/rollout/graph/model/edge.ts";
+import { lengthOf, offload } from "../../workers/pool.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { finishInSlices } from "../runtime/turns.ts";
 import { findGateClosingEdits } from "./closed-gates.ts";
 import { type Fault, findFault } from "./proof.ts";
 
@@ -218,16 +218,28 @@ class EditAdoption<D extends AdoptableDrift> {
       if (!this.#texts.has(file)) this.#texts.set(file, await readFile(file));
       setOrDelete(files, file, this.#texts.get(file));
     }
-    const inPlainFiles = await finishInSlices(
-      planAdoption({
-        manifests: plain.map(({ manifest }) => manifest),
-        drifts: plain.map(({ drift }) => drift),
-        files,
-        includesRights,
-        profile: setup.rules.profile,
-        ...(budget && { budget }),
-      }),
-    );
+    // Each edit may parse its file again.
+    const length = lengthOf(plain.map(({ file }) => files.get(file) ?? ""));
+    const planned = await offload(length, planAdoption<D & { index: number }>, {
+      manifests: plain.map(({ manifest }) => manifest),
+      drifts: plain.map(({ drift }, index) => ({ ...drift, index })),
+      files,
+      includesRights,
+      profile: setup.rules.profile,
+      ...(budget && { budget }),
+    });
+    if (budget !== undefined) Object.assign(budget, planned.budget);
+    // Drifts are compared by identity.
+    function withOriginal<Each extends { drift: D & { index: number } }>(
+      each: Each,
+    ): Omit<Each, "drift"> & { drift: D } {
+      return { ...each, drift: plain[each.drift.index]?.drift ?? each.drift };
+    }
+    const inPlainFiles = {
+      files: planned.files,
+      edited: planned.edited.map(withOriginal),
+      unadopted: planned.unadopted.map(withOriginal),
+    };
     const built = located.filter(({ manifest }) => isBuilt(manifest));
     const inBuilds = await adoptBuilt(built.map(({ drift, file }) => ({ drift, file })));
     return joinAdoptions([inPlainFiles, inBuilds], drifts);

@@ -10,7 +10,7 @@ import {
   withEarlierHashes,
   withoutSuffixes,
 } from "../../core/drift/adopt/built/hashes.ts";
-import { valuesChanges, valuesEdits } from "../../core/drift/adopt/built/helm-values.ts";
+import { valuesChanges } from "../../core/drift/adopt/built/helm-values.ts";
 import {
   compareRenders,
   findRenderedField,
@@ -25,19 +25,21 @@ import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { offload } from "../../workers/pool.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { iterateInSlices } from "../runtime/turns.ts";
+import { takeTurn } from "../runtime/turns.ts";
 import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
 import {
   type EditContext,
   findComputedHashes,
-  findOverlayEdits,
+  findOverlayScope,
   findValuesFile,
   isSetByStackSettings,
   readValues,
 } from "./build-inputs.ts";
+import { findEdits } from "./candidates.ts";
 import { DeclarationEditor } from "./declaration.ts";
 import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
@@ -105,7 +107,9 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     if (typeof outcome === "string") {
       unadopted.push({ drift, ...locateFailure(outcome, file, setup) });
     } else {
-      const line = lineOfEdit(outcome, await draft.open(outcome.path));
+      const { text } = (await draft.open(outcome.path)) ?? {};
+      await takeTurn();
+      const line = await offload(text?.length ?? 0, lineOfEdit, outcome, text);
       edited.push({ drift, file: outcome.path, line });
     }
   }
@@ -202,9 +206,11 @@ class EditSearch<D extends AdoptableDrift> {
     const live = drift.live && withoutSuffixes(drift.live, computed);
     const fieldInOverlay = findRenderedField(unit.objects, { ...drift, live });
     if (typeof fieldInOverlay === "string") return fieldInOverlay;
-    const candidates = await findOverlayEdits(fieldInOverlay, build, this.#context);
-    if (typeof candidates === "string") return candidates;
-    return (await this.#tryEdits(goal, candidates)) ?? "kustomize";
+    const scope = await findOverlayScope(fieldInOverlay, build, this.#context);
+    if (typeof scope === "string") return scope;
+    return (
+      (await this.#tryEdits(goal, await findEdits(scope, TRIALS_PER_FIELD_MAX))) ?? "kustomize"
+    );
   }
 
   /** Tries the stack's values file, and then the values in its HelmRelease or Application. */
@@ -219,7 +225,8 @@ class EditSearch<D extends AdoptableDrift> {
     if ((file ?? declaration) === undefined) return tool ? "declaration" : "no-values-file";
     const values = await readValues(chartFile, draft);
     if (values === undefined) return "render-failed";
-    const outcome = file && (await this.#tryEdits(goal, valuesEdits(field, file, values)));
+    const scope = { kind: "values", field, files: file ? [file] : [], values } as const;
+    const outcome = await this.#tryEdits(goal, await findEdits(scope, TRIALS_PER_FIELD_MAX));
     if (outcome !== undefined) return outcome;
     if (declaration === undefined) {
       return tool && Object.keys(draft.helm.values).length > 0 ? "declaration" : "no-value";
@@ -251,12 +258,12 @@ class EditSearch<D extends AdoptableDrift> {
    */
   async #tryEdits(
     { drift, unit, computed }: Goal<D>,
-    candidates: Iterable<SourceEdit | ValueChange | undefined>,
+    candidates: Iterable<SourceEdit | ValueChange>,
   ): Promise<SourceEdit | UnadoptedReason | undefined> {
     const { draft } = this.#context;
     const triedTexts = new Set<string>();
     let reason: UnadoptedReason | undefined;
-    for await (const candidate of iterateInSlices(candidates)) {
+    for (const candidate of candidates) {
       if (triedTexts.size === TRIALS_PER_FIELD_MAX) break;
       if (this.#shouldStop()) return "search-limit";
       const text = textOf(candidate);

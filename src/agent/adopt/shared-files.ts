@@ -14,11 +14,10 @@ import {
   valuesFolderOf,
 } from "../../core/manifests/render/published-chart.ts";
 import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
-import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { shareSlices } from "../runtime/turns.ts";
+import { TimeSlices } from "../runtime/turns.ts";
 import { namesPath } from "../source/render/published-chart.ts";
 import { readEditable } from "./draft-commit.ts";
 
@@ -39,14 +38,14 @@ export class SharedFiles {
     stack?: StackConfig,
   ): Promise<SharedFiles> {
     const sharedFiles = new SharedFiles(otherStacks, stack);
-    const finish = shareSlices();
+    const slices = new TimeSlices();
     for (const entry of entries.filter(mayReferToFiles)) {
       if (KUSTOMIZATION_FILE.test(entry.path)) {
         sharedFiles.#kustomizationFolders.add(folderOf(entry.path));
       }
       const text = (await readEditable(source, entry.oid)) ?? "";
-      const references =
-        entry.kind === "symlink" ? [text] : await finish(referencesIn(entry.path, text));
+      const references = entry.kind === "symlink" ? [text] : referencesIn(entry.path, text);
+      await slices.nextIfOver();
       for (const reference of references) {
         const path = normalizeFolder(posix.join(folderOf(entry.path), reference));
         sharedFiles.#referrers.add(path, entry);
@@ -160,8 +159,8 @@ function mayReferToFiles({ kind, path }: TreeEntry): boolean {
 const PATH_FIELDS =
   /^(?:resources|bases|components|generators|transformers|patches\w*|path|helmCharts|valuesFile|additionalValuesFiles|\w+Generator|files|envs)$/;
 
-function* referencesIn(path: string, text: string): Steps<readonly string[]> {
-  const [document] = yield* parseShortYaml(text, 1);
+function referencesIn(path: string, text: string): readonly string[] {
+  const [document] = parseShortYaml(text, 1);
   const root = document?.value ?? null;
   if (!KUSTOMIZATION_FILE.test(path)) {
     return listAt(root, "dependencies").flatMap((each) => [

@@ -1,13 +1,12 @@
 import { dequal } from "dequal";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
-import { preloadEmbeddedYaml } from "../../core/config/children/embedded-yaml.ts";
 import { withEnvironments } from "../../core/config/children/environments.ts";
 import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
 import {
   buildStackTree,
   declaresChildren,
-  preloadChildren,
+  listPreloads,
   rootNameOf,
   type StackTree,
   type TreeInput,
@@ -35,11 +34,12 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { finishInSlices, takeTurnsInGroups } from "../runtime/turns.ts";
+import { mapInSlices, takeTurnsInGroups } from "../runtime/turns.ts";
 import type { SourceLink } from "../source/tracker.ts";
 import { listFollowers } from "./affected-children.ts";
 import { ArgoWatch } from "./argo-watch.ts";
 import { compareChildren } from "./comparison.ts";
+import { preloadEmbeddedYaml } from "./embedded-yaml.ts";
 import { FamilyMember } from "./family-member.ts";
 import { ParentFeed } from "./parent-feed.ts";
 import { FIRST_RECORD, type ParentRecord, pinFor } from "./parent-record.ts";
@@ -372,11 +372,11 @@ export class ChildStacks {
     const declarations = withEnvironments(active?.declarations, environments?.current);
     await this.argo.watch(config, declarations, ports);
     if (declarations === undefined) return;
-    await finishInSlices(preloadEmbeddedYaml(declarations, this.#memos));
+    await preloadEmbeddedYaml(declarations, this.#memos);
     // Such a parent publishes other declarations than its own.
     if (held.declarations !== undefined || this.#lookup.recordOf(config.name).isAhead) return;
     const input = { ...this.#treeInput, agentNamespace };
-    await finishInSlices(preloadChildren(config.name, declarations, input));
+    await mapInSlices(listPreloads(config.name, declarations, input), (preload) => preload());
   }
 
   #listNewApplications({ name }: StackConfig): readonly StackConfig[] {

@@ -1,7 +1,6 @@
 import pLimit from "p-limit";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declarations } from "../../core/config/children/declarations.ts";
-import { preloadEmbeddedYaml } from "../../core/config/children/embedded-yaml.ts";
 import {
   buildStackTree,
   declaresChildren,
@@ -9,7 +8,8 @@ import {
   type TreeInput,
 } from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
-import { shareSlices } from "../runtime/turns.ts";
+import { TimeSlices } from "../runtime/turns.ts";
+import { preloadEmbeddedYaml } from "./embedded-yaml.ts";
 
 export interface TreeWalk
   extends Pick<TreeInput, "configured" | "agentNamespace" | "states" | "previous" | "liveArgoOf">,
@@ -34,7 +34,7 @@ export async function resolveTree(
   const { isWanted = isActiveParent, memos = new Memos(), concurrency = 1 } = walk;
   const results = new Map<string, Declarations | undefined>();
   const readKeys = new Set<string>();
-  const finish = shareSlices();
+  const slices = new TimeSlices();
   const input: TreeInput = {
     ...walk,
     memos,
@@ -48,7 +48,7 @@ export async function resolveTree(
       readKeys.add(keyOf(stack));
       const declarations = await read(stack, treeSoFar);
       results.set(stack.name, declarations);
-      if (declarations !== undefined) await finish(preloadEmbeddedYaml(declarations, memos));
+      if (declarations !== undefined) await preloadEmbeddedYaml(declarations, memos, slices);
     });
     if (level.some(({ name }) => results.get(name) !== undefined)) tree = buildStackTree(input);
     const unread = tree.stacks.filter(

@@ -10,7 +10,6 @@ import type { Declaration } from "../../core/config/children/declarations.ts";
 import { withInheritedAccess } from "../../core/config/children/inheritance.ts";
 import { declareToolObject, readToolObject, TOOLS } from "../../core/config/children/tools.ts";
 import {
-  haveSameShape,
   type ListedPullRequest,
   pullRequestKey,
   TEXT_IS_SYNTAX,
@@ -19,7 +18,6 @@ import {
 import { isOnForge } from "../../core/config/environments/settings.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
-import { finishInSlices } from "../runtime/turns.ts";
 import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
 import { parseFileAsync } from "../source/render/documents.ts";
 import {
@@ -27,6 +25,7 @@ import {
   type GenerationContext,
   RefusedPullRequest,
 } from "./generation.ts";
+import { differInShape } from "./shape.ts";
 
 /**
  * Runs an ApplicationSet's generators once without pull requests, and then with one at a time. What such
@@ -86,10 +85,7 @@ export async function findApplicationCandidates(
   async function declare(pull: ListedPullRequest): Promise<readonly Declaration[]> {
     const applications = await generate(pull);
     const plain = withPlainTexts(pull, JSON.stringify(stack.applicationSet.spec));
-    if (
-      plain !== undefined &&
-      !(await finishInSlices(haveSameShape(applications, await generate(pull, plain))))
-    ) {
+    if (plain !== undefined && (await differInShape(applications, await generate(pull, plain)))) {
       throw new RefusedPullRequest(TEXT_IS_SYNTAX);
     }
     const text = applications.map((each) => JSON.stringify(each)).join("\n---\n");

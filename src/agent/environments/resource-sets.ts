@@ -12,21 +12,20 @@ import { toStackName } from "../../core/compat/stack-name.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Declaration } from "../../core/config/children/declarations.ts";
 import {
-  haveSameShape,
   type ListedPullRequest,
   TEXT_IS_SYNTAX,
   withPlainTexts,
 } from "../../core/config/environments/pull-request.ts";
-import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
-import { finishAsync } from "../../core/manifests/yaml/steps.ts";
+import { listDocuments } from "../../core/manifests/yaml/parser.ts";
 import type { Json, JsonObject } from "../../core/model/object/json.ts";
-import { finishInSlices, takeTurn } from "../runtime/turns.ts";
+import { offload } from "../../workers/pool.ts";
 import { runTemplates } from "../source/render/application-set.ts";
 import {
   type CandidatePullRequest,
   type GenerationContext,
   RefusedPullRequest,
 } from "./generation.ts";
+import { differInShape } from "./shape.ts";
 
 /** Each pull request of a ResourceSet becomes a set of its own, so that it is applied and pruned alone. */
 export async function findResourceSetCandidates(
@@ -47,7 +46,8 @@ export async function findResourceSetCandidates(
         throw new RefusedPullRequest(error.message.replace(/^.*? fails: /s, "a template fails: "));
       },
     );
-    const documents = await finishAsync(listDocumentsInSteps(texts.join("\n---\n")), takeTurn);
+    const text = texts.join("\n---\n");
+    const documents = await offload(text.length, listDocuments, text);
     return documents.map(({ problems, value }) => problems.length === 0 && (value ?? null));
   }
 
@@ -61,9 +61,7 @@ export async function findResourceSetCandidates(
     const plain = withPlainTexts(pull, templates.join("\n"));
     if (
       plain !== undefined &&
-      !(await finishInSlices(
-        haveSameShape(await render(inputs), await render(inputsOf(provider, plain, isGitLab))),
-      ))
+      (await differInShape(await render(inputs), await render(inputsOf(provider, plain, isGitLab))))
     ) {
       throw new RefusedPullRequest(TEXT_IS_SYNTAX);
     }

@@ -3,8 +3,7 @@
 import { stringify } from "yaml";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import type { RenderedFile } from "../../core/manifests/render/rendered-file.ts";
-import { listDocumentsInSteps } from "../../core/manifests/yaml/parser.ts";
-import { finishAsync, UNINTERRUPTED_LENGTH_MAX } from "../../core/manifests/yaml/steps.ts";
+import { listDocuments } from "../../core/manifests/yaml/parser.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import {
   isJsonObject,
@@ -18,6 +17,7 @@ import { annotationOf, idOf } from "../../core/model/object/live-object.ts";
 import { kindKey } from "../../core/model/object/object-id.ts";
 import { withoutKeys } from "../../core/plan/desired/desired-object.ts";
 import { matchesManifest } from "../../core/plan/desired/live-match.ts";
+import { INLINE_LENGTH_MAX, offload } from "../../workers/pool.ts";
 import { takeTurn } from "../runtime/turns.ts";
 import { readObjects } from "../source/release/helm-storage.ts";
 
@@ -99,8 +99,8 @@ export async function findHooks(
   let length = 0;
   for (const { path, text } of files.filter((each) => each.text.includes(HOOK))) {
     length += text.length;
-    if (length > UNINTERRUPTED_LENGTH_MAX) await takeTurn();
-    for (const { value: body } of await finishAsync(listDocumentsInSteps(text), takeTurn)) {
+    if (length > INLINE_LENGTH_MAX) await takeTurn();
+    for (const { value: body } of await offload(text.length, listDocuments, text)) {
       if (isJsonObject(body) && annotationOf(body, HOOK) !== undefined) hooks.push({ path, body });
     }
   }

@@ -12,7 +12,7 @@ import {
   indexHealthRules,
 } from "../../core/rollout/health-rule.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
-import { shareSlices } from "./turns.ts";
+import { lengthOf, offload } from "../../workers/pool.ts";
 
 /** A stack's health rules: its entries of `health`, and the scripts of `argocd-cm`. */
 export class StackHealthRules implements HealthRules {
@@ -64,11 +64,11 @@ export async function findScriptWarnings(
   objects: readonly ArgoObject[] | undefined,
   port: ScriptPort,
 ): Promise<readonly Warning[]> {
-  const finish = shareSlices();
   const scriptsByObject = (objects ?? [])
     .filter(({ type }) => type === "settings")
     .map(async (object) => {
-      const { healthScripts = [] } = await finish(readSettings(object));
+      const length = lengthOf(Object.values(object.data));
+      const { healthScripts = [] } = await offload(length, readSettings, object);
       return healthScripts.map((each) => ({ ...each, object }));
     });
   const scripts = (await Promise.all(scriptsByObject)).flat();

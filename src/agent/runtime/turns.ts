@@ -1,6 +1,5 @@
 import { setImmediate } from "node:timers/promises";
 import pLimit from "p-limit";
-import { finishAsync } from "../../core/manifests/yaml/steps.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 
 const oneAtATime = pLimit(1);
@@ -38,7 +37,7 @@ export class TimeSlices {
   readonly #now: () => number;
   #startMs: number;
 
-  constructor(now: () => number) {
+  constructor(now: () => number = () => performance.now()) {
     this.#now = now;
     this.#startMs = now();
   }
@@ -57,33 +56,16 @@ export class TimeSlices {
   }
 }
 
-/** Runs all steps, and takes turns if they take long. */
-export async function finishInSlices<Result>(
-  steps: Generator<void, Result, void>,
-  slices: TimeSlices = new TimeSlices(() => performance.now()),
-): Promise<Result> {
-  return finishAsync(steps, async () => (slices.isOver ? slices.next() : undefined));
-}
-
-/**
- * A `finishInSlices` for many pieces of work, which may each be too short to take a turn. They share their
- * slices, and run one at a time to bound memory.
- */
-export function shareSlices(
-  now: () => number = () => performance.now(),
-): <Result>(steps: Generator<void, Result, void>) => Promise<Result> {
-  const slices = new TimeSlices(now);
-  const inOrder = pLimit(1);
-  return async (steps) => inOrder(async () => finishInSlices(steps, slices));
-}
-
-/** Yields the items, and takes turns if they take long. `undefined` is only a place to pause. */
-export async function* iterateInSlices<Item>(
-  items: Iterable<Item | undefined>,
-): AsyncGenerator<Item> {
-  const slices = new TimeSlices(() => performance.now());
+/** Like `map`, but takes turns if the items take long. */
+export async function mapInSlices<Item, Result>(
+  items: Iterable<Item>,
+  transform: (item: Item) => Result,
+): Promise<Result[]> {
+  const slices = new TimeSlices();
+  const results: Result[] = [];
   for (const item of items) {
-    if (item !== undefined) yield item;
-    else if (slices.isOver) await slices.next();
+    results.push(transform(item));
+    if (slices.isOver) await slices.next();
   }
+  return results;
 }

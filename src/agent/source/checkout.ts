@@ -22,7 +22,7 @@ import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
-import { finishInSlices, TimeSlices } from "../runtime/turns.ts";
+import { TimeSlices } from "../runtime/turns.ts";
 import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
   type ContentOptions,
@@ -148,8 +148,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const { unparsed } = content.children;
   const cache = options.cache.declarations;
   const declarations = cache.reuse({
-    ...(await finishInSlices(cache.read(content.children, options, secretValues))),
-    ...(await finishInSlices(cache.readDataObjects(content.objects, options))),
+    ...(await cache.read(content.children, options, secretValues)),
+    ...(await cache.readDataObjects(content.objects, options)),
     ...secretValues.maskMessages({ automation: content.automation }),
     ...argo,
     generatedFor: content.children.generatedFor,
@@ -187,8 +187,8 @@ async function readSoundParts(
   };
   const cache = options.cache.declarations;
   const declarations = {
-    ...(await finishInSlices(cache.read(sound, options, secrets))),
-    ...(await finishInSlices(cache.readDataObjects(objects, options))),
+    ...(await cache.read(sound, options, secrets)),
+    ...(await cache.readDataObjects(objects, options)),
     ...readArgoObjects(content, options),
     defaultBranch: await readDefaultBranch(options),
     isComplete: false,

@@ -5,18 +5,19 @@ import {
   isSameDataObject,
 } from "../../core/manifests/inputs/data-objects.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import { resourceVersionOf } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ClusterPort, ResourceWatch } from "../../ports/cluster-port.ts";
+import { lengthOf, offload } from "../../workers/pool.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import { namedSelection } from "../runtime/selections.ts";
-import { finishInSlices } from "../runtime/turns.ts";
 import {
   type InputSettings,
+  type PreviewLimits,
   type ResolvedInputs,
-  resolveInputs,
+  resolveFromStates,
   type SourceState,
+  type SourceStates,
 } from "./resolved-inputs.ts";
 
 /** The ConfigMaps and Secrets to read from the cluster: those that no ancestor's Git determines. */
@@ -32,9 +33,20 @@ export function clusterSourcesOf(config: InputSettings): readonly DataObjectId[]
   );
 }
 
-/** The inputs that are known without a cluster. */
-export function* resolveOffline(config: InputSettings): Steps<ResolvedInputs> {
-  return yield* resolveInputs(config, () => ({ state: "unknown" }));
+/** `resolveFromStates`, which parses the texts of `helm.valuesFrom`. */
+export async function resolveAsync(
+  config: InputSettings,
+  states?: SourceStates,
+  preview?: PreviewLimits,
+): Promise<ResolvedInputs> {
+  const sources = [
+    ...(config.parent?.dataObjects ?? []),
+    ...(states ?? []).flatMap(([, each]) => (each.state === "present" ? each : [])),
+  ];
+  const length =
+    lengthOf(sources.flatMap(({ data }) => Object.values(data))) *
+    (config.helm.valuesFrom?.length ?? 0);
+  return offload(length, resolveFromStates, config, states, preview);
 }
 
 interface CachedInputs {
@@ -113,17 +125,13 @@ export class InputSources {
     helm: HelmSettings,
     trustedConfigMaps?: readonly DataObjectId[],
   ): Promise<ResolvedInputs> {
-    const states: SourceState[] = [];
-    for (const id of this.#sources) states.push(await this.#readSource(id));
-    const steps = resolveInputs(
+    const states: SourceStates[number][] = [];
+    for (const id of this.#sources) states.push([id, await this.#readSource(id)]);
+    return resolveAsync(
       { ...this.#config, helm },
-      (id) =>
-        states[this.#sources.findIndex((each) => isSameDataObject(each, id))] ?? {
-          state: "absent",
-        },
+      states,
       trustedConfigMaps && { trustedConfigMaps },
     );
-    return finishInSlices(steps);
   }
 
   async #readSource(id: DataObjectId): Promise<SourceState> {

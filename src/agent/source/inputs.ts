@@ -14,7 +14,6 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { finishInSlices } from "../runtime/turns.ts";
 import type { CheckOutOptions, Checkout } from "./checkout.ts";
 import {
   InputHistory,
@@ -22,7 +21,7 @@ import {
   type InputsSetup,
   RECENT_ENTRIES_MAX,
 } from "./input-history.ts";
-import { InputSources, resolveOffline } from "./input-sources.ts";
+import { InputSources, resolveAsync } from "./input-sources.ts";
 import { LookupReader } from "./release/lookup-reader.ts";
 import { type ReleaseRevision, releaseIdOf, toStoredRelease } from "./release/release.ts";
 import { HelmRevisions } from "./release/revisions.ts";
@@ -172,7 +171,7 @@ export class StackInputs {
   async idOfDeclared(): Promise<string> {
     const { config, ports } = this.#setup;
     const { kustomize, commonMetadata } = config;
-    const offline = await finishInSlices(resolveOffline(config));
+    const offline = await resolveAsync(config);
     const id = await this.idOf({
       ...this.#current,
       ...offline,

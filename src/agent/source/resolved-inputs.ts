@@ -19,7 +19,6 @@ import {
 import { VARIABLE_NAME } from "../../core/manifests/inputs/variables/expansion.ts";
 import type { Variables } from "../../core/manifests/inputs/variables/substitution.ts";
 import type { HelmSettings, ValuesReference } from "../../core/manifests/render/settings.ts";
-import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
@@ -50,7 +49,7 @@ export interface ResolvedInputs {
 }
 
 /** Set when the settings come from an unmerged pull request. */
-interface PreviewLimits {
+export interface PreviewLimits {
   /** The ConfigMaps in the cluster whose values may be shown. */
   readonly trustedConfigMaps: readonly DataObjectId[];
 }
@@ -64,15 +63,31 @@ interface Source {
   readonly isInGit: boolean;
 }
 
+/** The ConfigMaps and Secrets that were read. */
+export type SourceStates = readonly (readonly [DataObjectId, SourceState])[];
+
+/** `resolveInputs` with plain data, so that a worker can run it. Without `states`, there is no cluster. */
+export function resolveFromStates(
+  config: InputSettings,
+  states?: SourceStates,
+  preview?: PreviewLimits,
+): ResolvedInputs {
+  const missing = { state: states === undefined ? "unknown" : "absent" } as const;
+  function stateOf(id: DataObjectId): SourceState {
+    return states?.find(([each]) => isSameDataObject(each, id))?.[1] ?? missing;
+  }
+  return resolveInputs(config, stateOf, preview);
+}
+
 /**
  * Resolves `substitute` and `helm.valuesFrom` into variables and Helm values.
  * @param stateOf Looks up a ConfigMap or Secret. Not called for one that an ancestor's Git determines.
  */
-export function* resolveInputs(
+export function resolveInputs(
   config: InputSettings,
   stateOf: (id: DataObjectId) => SourceState,
   preview?: PreviewLimits,
-): Steps<ResolvedInputs> {
+): ResolvedInputs {
   const { parent, substitute } = config;
   const secrets = new Set(parent?.secrets);
   const helm = withCopies(config, stateOf, secrets, preview);
@@ -103,9 +118,7 @@ export function* resolveInputs(
   ];
   const texts = valueSources.flatMap((each) => readText(each, secrets, preview) ?? []);
   const merged: Parsed<HelmSettings> =
-    helm.valuesFrom === undefined
-      ? { ok: true, value: helm }
-      : yield* mergeReferencedValues(helm, texts);
+    helm.valuesFrom === undefined ? { ok: true, value: helm } : mergeReferencedValues(helm, texts);
   if (!merged.ok) problems.push(...merged.problems);
   secrets.delete("");
   return {

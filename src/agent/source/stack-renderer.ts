@@ -4,7 +4,6 @@ import { findWithheldInputs } from "../../core/config/withheld-texts.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
 import { holdsSecret } from "../../core/manifests/inputs/secret-fields.ts";
 import type { Manifest, ScopeOf } from "../../core/manifests/manifest.ts";
-import { finish } from "../../core/manifests/yaml/steps.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -19,10 +18,10 @@ import {
   checkOutSettingsOf,
   readManifests,
 } from "./checkout.ts";
-import { resolveOffline } from "./input-sources.ts";
 import type { InputOptions } from "./inputs.ts";
 import { Lookups } from "./release/lookups.ts";
 import { openSourceCache, type SourceCache } from "./render/source-cache.ts";
+import { resolveFromStates } from "./resolved-inputs.ts";
 
 /** A stack's settings, and what its renders read. */
 export interface RenderableStack {
@@ -141,7 +140,7 @@ function optionsOf(
     ownObjects: new Set(stateId && [objectKey(stateId)]),
     findScopes: async (manifests, targetKinds) =>
       findScopes(cluster, new Set([...manifests.map(({ id }) => kindKey(id)), ...targetKinds])),
-    ...(purpose.kind === "offline" ? finish(resolveOffline(config)) : purpose.inputs),
+    ...(purpose.kind === "offline" ? resolveFromStates(config) : purpose.inputs),
   };
   if (purpose.kind === "live") return options;
   if (purpose.kind === "offline") {

@@ -14,7 +14,6 @@ import {
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
 import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
-import type { Steps } from "../../core/manifests/yaml/steps.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { isJsonObject, textsAt } from "../../core/model/object/json.ts";
 import {
@@ -24,7 +23,7 @@ import {
   wordsOf,
 } from "../../core/plan/stacks/possible-scope.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
-import { finishInSlices } from "../runtime/turns.ts";
+import { TimeSlices } from "../runtime/turns.ts";
 import { decodeEditableText } from "../source/editable-text.ts";
 
 /** The limits of one search. Further files count as unread. */
@@ -219,31 +218,33 @@ async function readFiles(input: SearchInput, openSource: () => SourcePort): Prom
       for (const each of referencesOf(entry.path, text)) pending.add(each);
     }
   }
-  const hasUnknownNames = isUnread || (await finishInSlices(hidesNames(input, texts, tree)));
+  const hasUnknownNames = isUnread || (await hidesNames(input, texts, tree));
   return { texts, paths: [...pending], hasUnknownNames, isUnread };
 }
 
 /** Whether a render of these files may yield a name that none of them spells out. */
-function* hidesNames(
+async function hidesNames(
   { hasUnknownNames, paths }: SearchInput,
   texts: Files["texts"],
   tree: SourceTree,
-): Steps<boolean> {
+): Promise<boolean> {
   function isMissing(path: string): boolean {
     return entriesAt(tree, normalizeFolder(path)).length === 0;
   }
   if (hasUnknownNames || texts.size === 0 || paths.some(isMissing)) return true;
+  const slices = new TimeSlices();
   for (const [file, text] of texts) {
+    await slices.nextIfOver();
     if (PROGRAM_FILE.test(file) || UNKNOWN_NAME.test(text)) return true;
-    const resources = KUSTOMIZATION_FILE.test(file) ? yield* listPlainResources(text) : [];
+    const resources = KUSTOMIZATION_FILE.test(file) ? listPlainResources(text) : [];
     if (resources?.some((each) => isMissing(posix.join(folderOf(file), each))) ?? true) return true;
   }
   return false;
 }
 
 /** What a kustomization includes. `undefined` if it does not parse, or may invent or change names. */
-function* listPlainResources(text: string): Steps<readonly string[] | undefined> {
-  const [document] = yield* parseShortYaml(text, 1);
+function listPlainResources(text: string): readonly string[] | undefined {
+  const [document] = parseShortYaml(text, 1);
   const value = document?.problems.length === 0 ? document.value : undefined;
   if (!isJsonObject(value) || Object.keys(value).some((key) => RENAMING_KEY.test(key))) {
     return undefined;

@@ -1,11 +1,11 @@
 import { formatLocation, type SourceFile } from "../manifests/manifest.ts";
-import type { YamlDocument } from "../manifests/yaml/document.ts";
-import { listDocumentsInSteps } from "../manifests/yaml/parser.ts";
-import type { Steps } from "../manifests/yaml/steps.ts";
+import type { TextPosition, YamlDocument } from "../manifests/yaml/document.ts";
+import { parseYaml } from "../manifests/yaml/parser.ts";
 import {
   isJsonEqual,
   isJsonObject,
   type Json,
+  membersOf,
   objectAt,
   type PathSegment,
   textAt,
@@ -19,25 +19,49 @@ import type { ToolObject } from "./tool.ts";
  */
 interface Definition {
   readonly file: string;
-  readonly document: Pick<YamlDocument, "value" | "positionOf">;
+  readonly value: Json;
+  readonly positions: Positions;
 }
+
+/** Where a value and its members are, as plain data. */
+interface Positions extends TextPosition {
+  readonly members: ReadonlyMap<PathSegment, Positions>;
+}
+
+type Document = Pick<YamlDocument, "value" | "positionOf">;
 
 /** Longer files are skipped. They would take seconds to parse, only to add a line number to a message. */
 const LENGTH_MAX = 2 ** 20;
 
-export function* findDefinitions(
+export function findDefinitions(
   { path, text }: SourceFile,
   kinds: readonly string[],
-): Steps<readonly Definition[]> {
-  if (text.length > LENGTH_MAX || !kinds.some((kind) => text.includes(kind))) return [];
-  return (yield* listDocumentsInSteps(text))
+): readonly Definition[] {
+  if (text.length > LENGTH_MAX) return [];
+  return parseYaml(text)
     .flatMap((document) => [document, ...templatesOf(document)])
     .filter(({ value }) => kinds.includes(textAt(value, "kind") ?? ""))
-    .map((document) => ({ file: path, document }));
+    .map(({ value, positionOf }) => ({
+      file: path,
+      value,
+      positions: positionsOf(value, [], positionOf),
+    }))
+    .toArray();
+}
+
+function positionsOf(
+  value: Json,
+  steps: readonly PathSegment[],
+  positionOf: Document["positionOf"],
+): Positions {
+  const members = membersOf(value).map(
+    ([step, member]) => [step, positionsOf(member, [...steps, step], positionOf)] as const,
+  );
+  return { ...positionOf(steps), members: new Map(members) };
 }
 
 /** Returns an ApplicationSet's template as the definition of the Applications it generates. */
-function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["document"][] {
+function templatesOf({ value, positionOf }: YamlDocument): readonly Document[] {
   const template = objectAt(value, "spec", "template");
   if (textAt(value, "kind") !== "ApplicationSet" || template === undefined) return [];
   const apiVersion = textAt(value, "apiVersion") ?? "";
@@ -60,11 +84,9 @@ export function locateFindings(
   const definitions = definitionsOf(object, allDefinitions);
   const findings = object.findings.map((finding) => {
     const { steps } = finding;
-    const withField = definitions.filter(
-      ({ document }) => valueAt(document.value, ...steps) !== undefined,
-    );
-    const withSameValue = withField.filter(({ document }) =>
-      isJsonEqual(valueAt(document.value, ...steps), valueAt(object.body, ...steps)),
+    const withField = definitions.filter(({ value }) => valueAt(value, ...steps) !== undefined);
+    const withSameValue = withField.filter(({ value }) =>
+      isJsonEqual(valueAt(value, ...steps), valueAt(object.body, ...steps)),
     );
     const where =
       locateIfUnique(withSameValue, steps) ?? locateIfUnique(withField, steps) ?? object.where;
@@ -87,8 +109,8 @@ function closestTo(
   { body }: ToolObject,
   definitions: readonly Definition[],
 ): readonly Definition[] {
-  const scores = definitions.map(({ document }) =>
-    countEqualValues(valueAt(document.value, "spec"), body["spec"]),
+  const scores = definitions.map(({ value }) =>
+    countEqualValues(valueAt(value, "spec"), body["spec"]),
   );
   const best = Math.max(...scores);
   return definitions.filter((_, index) => scores[index] === best);
@@ -109,7 +131,9 @@ function locateIfUnique(
 ): string | undefined {
   const [only, second] = definitions;
   if (only === undefined || second !== undefined) return undefined;
-  return formatLocation({ file: only.file, ...only.document.positionOf(steps) });
+  let { positions } = only;
+  for (const step of steps) positions = positions.members.get(step) ?? positions;
+  return formatLocation({ file: only.file, line: positions.line, column: positions.column });
 }
 
 /**
@@ -121,12 +145,12 @@ function definitionsOf(
   allDefinitions: readonly Definition[],
 ): readonly Definition[] {
   const candidates = allDefinitions
-    .filter(({ document: { value } }) => textAt(value, "kind") === id.kind)
-    .filter(({ document: { value } }) => textAt(value, "apiVersion")?.startsWith(`${id.group}/`))
+    .filter(({ value }) => textAt(value, "kind") === id.kind)
+    .filter(({ value }) => textAt(value, "apiVersion")?.startsWith(`${id.group}/`))
     .map((definition) => ({
       ...definition,
-      name: textAt(definition.document.value, "metadata", "name"),
-      namespace: textAt(definition.document.value, "metadata", "namespace") ?? id.namespace,
+      name: textAt(definition.value, "metadata", "name"),
+      namespace: textAt(definition.value, "metadata", "namespace") ?? id.namespace,
     }));
   const withSameName = candidates.filter(({ name }) => name === id.name);
   const matches = [

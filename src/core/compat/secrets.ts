@@ -1,8 +1,7 @@
 import { findSecretFields, secretsIn } from "../manifests/inputs/secret-fields.ts";
 import { SecretValues } from "../manifests/inputs/secret-values.ts";
 import { formatLocation, type ParsedManifest } from "../manifests/manifest.ts";
-import { UNINTERRUPTED_LEXEMES_MAX } from "../manifests/yaml/document.ts";
-import type { Steps } from "../manifests/yaml/steps.ts";
+import { SHORT_LEXEMES_MAX } from "../manifests/yaml/document.ts";
 import type { PathSegment } from "../model/object/json.ts";
 import type { FieldTable } from "./fields.ts";
 import type { Mapping, ToolObject } from "./tool.ts";
@@ -32,10 +31,10 @@ const INPUT_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
  * Collects the secret values in the fields of `INPUT_FIELDS`. Reports an error for any other setting
  * that contains a secret value, or a placeholder for a variable that only the cluster knows.
  */
-export function* findSecretsAndProblems(
+export function findSecretsAndProblems(
   manifest: ParsedManifest,
   table: FieldTable,
-): Steps<Partial<Pick<ToolObject, "secrets" | "problems" | "findings">>> {
+): Partial<Pick<ToolObject, "secrets" | "problems" | "findings">> {
   const { id, location, rendering } = manifest;
   const where = formatLocation(location);
   const inputs = (INPUT_FIELDS.get(id.kind) ?? []).map((each) => `spec.${each}`);
@@ -73,7 +72,7 @@ export function* findSecretsAndProblems(
   // In a Kustomization, skip values that may equal a secret by coincidence, such as `postgres`.
   // If such a variable counted as secret, so would every object that it is substituted into.
   const isKustomization = id.kind === "Kustomization";
-  const { secrets, hasUnreadSecret } = yield* secretsIn(
+  const { secrets, hasUnreadSecret } = secretsIn(
     fields.filter(
       ({ path, mayBeCoincidence }) => isInput(path) && !(isKustomization && mayBeCoincidence),
     ),
@@ -82,7 +81,7 @@ export function* findSecretsAndProblems(
     problems.push({
       where,
       what: `the secret values in ${id.kind} ${id.name} are too long to mask`,
-      expected: `at most ${UNINTERRUPTED_LEXEMES_MAX} YAML tokens in all, or the values in a Secret that it refers to`,
+      expected: `at most ${SHORT_LEXEMES_MAX} YAML tokens in all, or the values in a Secret that it refers to`,
     });
   }
   // If there are errors, drop the findings about unsupported fields. They quote keys, and a key may

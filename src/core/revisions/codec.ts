@@ -112,8 +112,8 @@ export function encodeDeclarations(declarations: Declarations | undefined): stri
   const { unparsed, ...others } = declarations;
   return JSON.stringify({
     ...others,
-    unparsed: unparsed?.map(({ file, words, paths }) => ({
-      file,
+    unparsed: unparsed?.map(({ words, paths, ...rest }) => ({
+      ...rest,
       words: [...words],
       paths: [...paths],
     })),
@@ -134,8 +134,8 @@ export function decodeDeclarations(text: string): Declarations | undefined {
     }),
     ...(toolObjects && { toolObjects }),
     ...(unparsed && {
-      unparsed: unparsed.map(({ file, words, paths }) => ({
-        file,
+      unparsed: unparsed.map(({ words, paths, ...rest }) => ({
+        ...rest,
         words: new Set(words),
         paths: new Set(paths),
       })),

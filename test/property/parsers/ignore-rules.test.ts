@@ -3,7 +3,6 @@ import ignore from "ignore";
 import { expect, test } from "vitest";
 import { findFluxExclusions } from "../../../src/core/manifests/files/flux-exclusions.ts";
 import { buildIgnoreMatcher } from "../../../src/core/manifests/files/selection.ts";
-import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import { propertyRuns } from "../../support/runner/property-runs.ts";
 
 const namePattern = fc.constantFrom(..."a b ab * ** a* *b ? [ab] [!a] [a-b]b \\a *a*".split(" "));
@@ -56,6 +55,6 @@ test("a rule with many `**` does not stall on a deep path", () => {
   const [other, matched] = [`${"a/".repeat(120)}bc`, `${"a/".repeat(120)}b`];
   const isIgnored = buildIgnoreMatcher(new Map([[".", text]]));
   expect([isIgnored(other, false), isIgnored(matched, false)]).toEqual([false, true]);
-  const excluded = finish(findFluxExclusions([other, matched], new Map([[".sourceignore", text]])));
+  const excluded = findFluxExclusions([other, matched], new Map([[".sourceignore", text]]));
   expect([...excluded.keys()]).toEqual([matched]);
 });

@@ -14,13 +14,12 @@ import { buildIgnoreMatcher } from "../../../src/core/manifests/files/selection.
 import { decodeManifest, decodeText } from "../../../src/core/manifests/files/text-encoding.ts";
 import {
   mergeReferencedValues,
-  parseValuesInSteps,
+  parseValues,
 } from "../../../src/core/manifests/inputs/values/merge.ts";
 import { parseAssignments } from "../../../src/core/manifests/inputs/values/set-syntax.ts";
 import { expand } from "../../../src/core/manifests/inputs/variables/expansion.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { parseScalar } from "../../../src/core/manifests/yaml/scalars.ts";
-import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import { matchesGlob } from "../../../src/core/model/base/glob.ts";
 import { MINIMAL_CONFIG } from "../../support/cli/config-text.ts";
 import { describeParser, fromBytes, jsonSamples, KIB, MIB } from "./harness.ts";
@@ -123,7 +122,7 @@ describeParser("a YAML scalar", {
 });
 
 describeParser("YAML for editing", {
-  parse: (text) => finish(parseEditableText(text)),
+  parse: (text) => parseEditableText(text),
   samples: [YAML, ...jsonSamples({ a: [1, { b: "c" }] })],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -132,11 +131,11 @@ describeParser("YAML for editing", {
 
 test("parseEditableText limits aliases per document, not per file", () => {
   const document = `---\na: &a [${"1,".repeat(999)}]\nb: [${"*a ,".repeat(80)}]\n`;
-  expect(finish(parseEditableText(document.repeat(2)))?.documents).toHaveLength(2);
+  expect(parseEditableText(document.repeat(2))?.documents).toHaveLength(2);
 });
 
 describeParser("a kustomization or values file for editing", {
-  parse: (text) => finish(parseSourceText("values.yaml", text))?.text,
+  parse: (text) => parseSourceText("values.yaml", text)?.text,
   samples: ["a: {b: [1]}\n"],
   length: 256 * KIB,
 });
@@ -154,7 +153,7 @@ describeParser("the encoding of a file", {
 });
 
 describeParser("Helm values", {
-  parse: (text) => finish(parseValuesInSteps(text)),
+  parse: (text) => parseValues(text),
   samples: ["a: &a {b: [1, c]}\nd: *a\n"],
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
@@ -172,11 +171,9 @@ describeParser("the syntax of helm --set", {
 
 describeParser("values at a targetPath", {
   parse: (text) =>
-    finish(
-      mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
-        { where: "Secret", targetPath: "a.c[1]", text },
-      ]),
-    ),
+    mergeReferencedValues({ releaseName: "a", valuesFiles: [], values: { a: { b: 1 } } }, [
+      { where: "Secret", targetPath: "a.c[1]", text },
+    ]),
   samples: ["1,a.d[0][1].e={x,y}", "'a b'"],
   worstCases: [
     ["'a", "'", "a'"],
@@ -211,7 +208,7 @@ describeParser(".lockstepignore", {
 });
 
 describeParser(".sourceignore", {
-  parse: (text) => finish(findFluxExclusions(PATHS, new Map([[".sourceignore", text]]))),
+  parse: (text) => findFluxExclusions(PATHS, new Map([[".sourceignore", text]])),
   acceptsAll: true,
   samples: IGNORE_RULES,
   length: 64 * KIB,

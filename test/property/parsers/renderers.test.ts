@@ -29,7 +29,6 @@ import { SOPS_PLACEHOLDERS } from "../../../src/adapters/render/sops/placeholder
 import { readHelmRecord } from "../../../src/agent/source/release/helm-records.ts";
 import { parseGitmodules } from "../../../src/core/config/git/submodules.ts";
 import { RenderError } from "../../../src/core/manifests/render/error.ts";
-import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { MINIMAL_CONFIG, readConfig } from "../../support/cli/config-text.ts";
@@ -48,7 +47,7 @@ describeParser("Chart.yaml and other files of a build", {
 });
 
 describeParser<readonly JsonObject[]>("a kustomization", {
-  parse: (text) => finish(readCanonical("kustomization.yaml", text)),
+  parse: (text) => readCanonical("kustomization.yaml", text),
   errors,
   write: serializeCanonical,
   samples: [

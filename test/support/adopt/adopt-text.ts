@@ -2,7 +2,6 @@ import type { AdoptableDrift } from "../../../src/core/drift/adopt/adoption.ts";
 import { planAdoption } from "../../../src/core/drift/adopt/plan.ts";
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
-import { finish } from "../../../src/core/manifests/yaml/steps.ts";
 import type { Json } from "../../../src/core/model/object/json.ts";
 
 export const FILE = "shop/all.yaml";
@@ -38,13 +37,11 @@ export function adopt(body: string, ...changes: readonly Change[]): string {
   const header = body.includes("\r\n") ? MANIFEST_HEADER.replaceAll("\n", "\r\n") : MANIFEST_HEADER;
   const text = /kind"?:/.test(body) ? body : header + body;
   const drifts = driftsOf(text, changes);
-  const plan = finish(
-    planAdoption({
-      manifests: manifestsOf(text),
-      files: new Map([[FILE, text]]),
-      drifts,
-    }),
-  );
+  const plan = planAdoption({
+    manifests: manifestsOf(text),
+    files: new Map([[FILE, text]]),
+    drifts,
+  });
   if (plan.unadopted.length > 0) return plan.unadopted.map(({ reason }) => reason).join(", ");
   const [after = text] = plan.files.values();
   return after.startsWith(header) ? after.slice(header.length) : after;

@@ -2,12 +2,13 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { expect, test } from "vitest";
 
-/** Which layer may import which. `main.ts` wires them together. */
+/** Which layer may import which. `main.ts` and `worker.ts` wire them together. */
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
-  adapters: ["core", "ports"],
-  agent: ["core", "ports"],
+  workers: ["core"],
+  adapters: ["core", "ports", "workers"],
+  agent: ["core", "ports", "workers"],
   cli: ["core", "ports", "agent"],
   web: ["core", "ports", "agent"],
   simulator: ["core"],
@@ -41,6 +42,7 @@ const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
 /** The npm packages that core may import. None does I/O. */
 const CORE_LIBRARIES = [
   "yaml",
+  "js-yaml",
   "semver",
   "dequal",
   "zod",
@@ -114,7 +116,9 @@ function filesBelow(folder: string): string[] {
 }
 
 const files = [SRC, SIMULATOR].flatMap(filesBelow).filter((path) => path.endsWith(".ts"));
-const layeredFiles = files.filter((path) => !["bin.ts", "main.ts"].includes(relative(SRC, path)));
+const layeredFiles = files.filter(
+  (path) => !["bin.ts", "main.ts", "worker.ts"].includes(relative(SRC, path)),
+);
 
 test.each(layeredFiles.map((file) => relative(SRC, file)))(
   "%s imports only from its allowed layers",

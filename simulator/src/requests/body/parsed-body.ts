@@ -46,7 +46,7 @@ export function parseJsonBody(text: string): ParsedBody {
 export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
   if (json !== undefined) return json;
-  const [document] = parseYaml(text, YAML_TOKENS_MAX, Number.POSITIVE_INFINITY);
+  const [document] = parseYaml(text, { lexemesMax: YAML_TOKENS_MAX, aliasedLengthMax: Infinity });
   if (document === undefined) {
     return { ok: true, value: null, duplicates: new Map(), duplicateKeyErrors: [] };
   }

@@ -1,9 +1,7 @@
 import { type Document, LineCounter } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
-import type { Steps } from "../../../core/manifests/yaml/steps.ts";
-import { finish } from "../../../core/manifests/yaml/steps.ts";
-import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { SHORT_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
 /**
@@ -11,19 +9,17 @@ import { isJsonObject, type JsonObject } from "../../../core/model/object/json.t
  * are mappings. Scalars stay text, so that version `1.10` keeps its zero.
  */
 export function readMappings(path: string, text: string): readonly JsonObject[] {
-  return finish(readMappingDocuments(path, text, UNINTERRUPTED_LEXEMES_MAX)).map(
-    ({ value }) => value,
-  );
+  return readMappingDocuments(path, text, SHORT_LEXEMES_MAX).map(({ value }) => value);
 }
 
-/** Like `readMappings`, but pauses, and also returns the syntax tree of each mapping. */
-export function* readMappingDocuments(
+/** Like `readMappings`, but also returns the syntax tree of each mapping. */
+export function readMappingDocuments(
   path: string,
   text: string,
   lexemesMax: number,
-): Steps<readonly { readonly value: JsonObject; readonly document: Document }[]> {
+): readonly { readonly value: JsonObject; readonly document: Document }[] {
   const lineCounter = new LineCounter();
-  const documents = yield* parseSyntaxTreesInSteps(
+  const documents = parseSyntaxTrees(
     text,
     { dialect: "go", customTags: ["null"], merge: true, lineCounter },
     lexemesMax,

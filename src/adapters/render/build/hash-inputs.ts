@@ -1,8 +1,8 @@
 import { isPair, isScalar, visit } from "yaml";
 import { BCRYPT_HASH, findEmbedded } from "../../../core/manifests/inputs/generated/embedded.ts";
 import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
-import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { unpackDependencyArchives } from "./archive.ts";
 import type { Files } from "./inputs.ts";
@@ -89,7 +89,7 @@ async function listInputs(
     await takeTurn();
     if (TEMPLATE_PATH.test(path)) inputs.push(findLiterals(bytes.toString(), call));
     else if (VALUES_PATH.test(path) && !path.includes("/crds/")) {
-      inputs.push(await findScalars(bytes.toString()));
+      inputs.push(await offload(bytes.length, findScalars, bytes.toString()));
     }
   }
   return [...inputs.flat(), ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
@@ -106,9 +106,9 @@ function findLiterals(template: string, call: RegExp): readonly HashInput[] {
 }
 
 /** The scalar values in a YAML file, each as `[nearest key, value]`. */
-async function findScalars(text: string): Promise<readonly HashInput[]> {
+export function findScalars(text: string): readonly HashInput[] {
   const inputs: HashInput[] = [];
-  const [document = null] = await finishAsync(parseSyntaxTreesInSteps(text), takeTurn);
+  const [document = null] = parseSyntaxTrees(text);
   visit(document, {
     Scalar(role, { value }, ancestors) {
       const key = ancestors.findLast(isPair)?.key;

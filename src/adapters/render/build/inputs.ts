@@ -6,9 +6,7 @@ import { ancestorsOf, isWithin } from "../../../core/manifests/files/source-tree
 import { isNonManifestFile } from "../../../core/manifests/files/unread-input.ts";
 import { hideSecrets } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
 import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Sops } from "../sops/sops.ts";
 import { unpackChart } from "./archive.ts";
@@ -69,7 +67,7 @@ export class BuildInputs {
   readonly #decryptedRepositoryPaths = new Set<string>();
   readonly #symlinks = new Map<string, string>();
   readonly #generatedTextPaths = new Set<string>();
-  readonly #derivations = new Map<string, (files: Files) => Steps<Files>>();
+  readonly #derivations = new Map<string, (files: Files) => Promise<Files>>();
   readonly #settingsSecrets: readonly string[];
 
   /**
@@ -105,7 +103,7 @@ export class BuildInputs {
    * Adds files that are made from the other inputs, once those are decrypted.
    * @param id Identifies all that `derive` depends on besides them.
    */
-  addDerived(id: string, derive: (files: Files) => Steps<Files>): void {
+  addDerived(id: string, derive: (files: Files) => Promise<Files>): void {
     this.#derivations.set(id, derive);
   }
 
@@ -189,19 +187,19 @@ export class BuildInputs {
       decrypted.set(path, bytes);
       files.set(path, Buffer.from(this.withoutSecrets(String(bytes))));
     }
-    await finishAsync(this.#derive(files, decrypted), takeTurn);
+    await this.#derive(files, decrypted);
     return { files, decrypted, secrets, lfsPointers };
   }
 
-  *#derive(files: Map<string, Buffer>, decrypted: Map<string, Buffer>): Steps<void> {
+  async #derive(files: Map<string, Buffer>, decrypted: Map<string, Buffer>): Promise<void> {
     if (this.#derivations.size === 0) return;
     const plaintext = new Map([...files, ...decrypted]);
     const hasPlaintext = decrypted.size > 0;
     for (const derive of this.#derivations.values()) {
-      const derived = hasPlaintext ? yield* derive(plaintext) : [];
+      const derived = hasPlaintext ? await derive(plaintext) : [];
       for (const [path, bytes] of derived) decrypted.set(path, bytes);
       try {
-        for (const [path, bytes] of yield* derive(files)) files.set(path, bytes);
+        for (const [path, bytes] of await derive(files)) files.set(path, bytes);
       } catch (error) {
         // Ciphertext need not be valid input. It only serves to check an error message for secrets.
         if (!hasPlaintext || !(error instanceof RenderError)) throw error;

@@ -1,12 +1,11 @@
 // Source: `LoadFiles` in pkg/chart/v2/loader, and pkg/cli/values in github.com/helm/helm.
 
-import { mergeValues, parseValuesInSteps } from "../../../core/manifests/inputs/values/merge.ts";
+import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
-import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { listDocuments } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
 import { type ChartContent, type Release } from "../../../ports/renderer.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { offload } from "../../../workers/pool.ts";
 import { readMappings } from "../build/document.ts";
 import { type Sops } from "../sops/sops.ts";
 import { type ChartBuild } from "./template.ts";
@@ -40,11 +39,12 @@ export async function readChart(
   const dependencies = listAt(metadata, "dependencies").filter(isJsonObject);
   const documents: JsonObject[] = [];
   for (const path of valuesPaths) {
-    for (const { value } of await finishAsync(listDocumentsInSteps(textOf(path)), takeTurn)) {
+    const text = textOf(path);
+    for (const { value } of await offload(text.length, listDocuments, text)) {
       if (isJsonObject(value)) documents.push(value);
     }
   }
-  const defaults = parseValuesInSteps(textOf(`${buildPath}/values.yaml`));
+  const defaults = textOf(`${buildPath}/values.yaml`);
   return {
     chart: {
       metadata: {
@@ -53,7 +53,7 @@ export async function readChart(
         dependencies: dependencies.map((each) => withBoolean(each, "enabled")),
       },
       templates: others.filter(({ name }) => name.startsWith("templates/")),
-      values: (await finishAsync(defaults, takeTurn)) ?? {},
+      values: (await offload(defaults.length, parseValues, defaults)) ?? {},
       schema: files.get(`${buildPath}/values.schema.json`)?.toString("base64") ?? null,
       files: others.filter(({ name }) => !name.startsWith("templates/")),
     },

@@ -1,7 +1,7 @@
 import { LRUCache } from "lru-cache";
-import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
+import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Files } from "../build/inputs.ts";
@@ -37,8 +37,9 @@ export async function findDefinedApis(files: readonly Buffer[]): Promise<readonl
 }
 
 async function parseApis(text: string): Promise<readonly string[]> {
-  const steps = parseFileInSteps({ path: "crds.yaml", text, allowsRepeatedKeys: true });
-  const parsed = await finishAsync(steps, takeTurn);
+  const file = { path: "crds.yaml", text, allowsRepeatedKeys: true };
+  await takeTurn();
+  const parsed = await offload(text.length, parseFile, file);
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>

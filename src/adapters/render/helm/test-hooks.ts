@@ -1,9 +1,9 @@
 import { PROFILES } from "../../../core/catalogue/profiles/profiles.ts";
 import { hookEventsOf, isTestOnly } from "../../../core/manifests/hook-annotations.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
-import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
-import { finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
+import { listDocuments } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject } from "../../../core/model/object/json.ts";
+import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 
 /**
@@ -15,37 +15,37 @@ export async function withOnlyTestHooks(
 ): Promise<readonly RenderedFile[]> {
   const results: RenderedFile[] = [];
   for (const file of files) {
-    results.push(file.isChartCrd === true ? file : await finishAsync(filterFile(file), takeTurn));
+    results.push(file.isChartCrd === true ? file : await filterFile(file));
   }
   return results;
 }
 
-function* filterFile(file: RenderedFile): Steps<RenderedFile> {
+async function filterFile(file: RenderedFile): Promise<RenderedFile> {
   const { text, pinnedTexts } = file;
   return {
     ...file,
-    text: yield* withoutOtherHooks(text),
+    text: await withoutOtherHooks(text),
     ...(pinnedTexts && {
       pinnedTexts: [
-        yield* withoutOtherHooks(pinnedTexts[0]),
-        yield* withoutOtherHooks(pinnedTexts[1]),
+        await withoutOtherHooks(pinnedTexts[0]),
+        await withoutOtherHooks(pinnedTexts[1]),
       ],
     }),
   };
 }
 
-function* withoutOtherHooks(text: string): Steps<string> {
+async function withoutOtherHooks(text: string): Promise<string> {
   const kept: string[] = [];
   for (const document of text.split(/^(?=---[ \t]*$)/m)) {
-    if (!(yield* isOtherHook(document))) kept.push(document);
+    if (!(await isOtherHook(document))) kept.push(document);
   }
   return kept.join("");
 }
 
-function* isOtherHook(document: string): Steps<boolean> {
+async function isOtherHook(document: string): Promise<boolean> {
   if (!document.includes("helm.sh/hook")) return false;
-  yield;
-  return (yield* listDocumentsInSteps(document)).some(
+  await takeTurn();
+  return (await offload(document.length, listDocuments, document)).some(
     ({ value }) =>
       isJsonObject(value) &&
       hookEventsOf(value, PROFILES.HelmRelease).length > 0 &&

@@ -3,6 +3,7 @@ import { isScalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { SHORT_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
 import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { type Release, type RenderContext } from "../../../ports/renderer.ts";
 import { unpackChart } from "../build/archive.ts";
@@ -83,7 +84,11 @@ function withBuildMetadata(
   metadataOf: (firstMetadataPart: string) => string,
 ): TreeFile {
   async function read(): Promise<Buffer> {
-    const [document, ...others] = parseSyntaxTrees(String(await file.read()));
+    const [document, ...others] = parseSyntaxTrees(
+      String(await file.read()),
+      {},
+      SHORT_LEXEMES_MAX,
+    );
     const isValid = document?.errors.length === 0 && others.length === 0;
     const node = isValid ? document.get("version", true) : undefined;
     const [, major, minor = 0, patch = 0, prerelease = "", firstMetadataPart = ""] =

@@ -4,7 +4,6 @@
 
 import { type Document, isAlias, isMap, isScalar, isSeq, type Scalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import type { Steps } from "../../../core/manifests/yaml/steps.ts";
 import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import {
   isJsonList,
@@ -25,16 +24,15 @@ const BINARY_TAG = "tag:yaml.org,2002:binary";
 /** Inline configurations are padded to this length, which is too long for a file name. */
 const INLINE_LENGTH_MIN = 256;
 
-/** The syntax trees are converted without a pause. */
 const LEXEMES_MAX = 100_000;
 
 /** The mappings of a file, with aliases and merge keys resolved. Read their strings with `withoutUnquotedMark`. */
-export function* readCanonical(
+export function readCanonical(
   path: string,
   text: string,
   lexemesMax: number = LEXEMES_MAX,
-): Steps<readonly JsonObject[]> {
-  return (yield* readMappingDocuments(path, text, lexemesMax))
+): readonly JsonObject[] {
+  return readMappingDocuments(path, text, lexemesMax)
     .map(({ document }) => valueOf(document.contents, { document, path, depth: 0 }))
     .filter(isJsonObject);
 }

@@ -5,10 +5,9 @@ import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { UnpinnedError } from "../../../core/manifests/render/unpinned.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { offload } from "../../../workers/pool.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { locateText } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
@@ -289,7 +288,7 @@ export class Collector {
    */
   async #addPlugins(folder: Folder, path: string, text: string): Promise<readonly Json[]> {
     const referrer = { folder, locate: (entry: string) => locateText(path, text, entry) };
-    return this.#addPluginList(referrer, await finishAsync(readCanonical(path, text), takeTurn));
+    return this.#addPluginList(referrer, await offload(text.length, readCanonical, path, text));
   }
 
   async #addPluginList(referrer: Referrer, plugins: readonly Json[]): Promise<readonly Json[]> {
@@ -452,7 +451,7 @@ async function readKustomization(folder: Folder, where: string): Promise<Kustomi
   const bytes = await file.read();
   rejectLfsPointer(file.path, bytes);
   const { text } = decodeText(bytes);
-  const [value = {}] = await finishAsync(readCanonical(file.path, text), takeTurn);
+  const [value = {}] = await offload(text.length, readCanonical, file.path, text);
   return { path: file.path, text, value };
 }
 

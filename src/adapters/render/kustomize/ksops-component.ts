@@ -6,8 +6,8 @@
 
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { Pace, type Steps, weightOf } from "../../../core/manifests/yaml/steps.ts";
 import { isJsonObject, type JsonObject, objectAt } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import type { BuildInputs, Files } from "../build/inputs.ts";
 import type { TreeFile } from "../build/tree.ts";
 import { serializeCanonical, withoutUnquotedMark } from "./canonical.ts";
@@ -47,7 +47,7 @@ export async function addKsopsComponent(
       sources.set(entry, { path: file.path, buildPath });
     }
   }
-  inputs.addDerived(JSON.stringify([folder, generators]), (files) =>
+  inputs.addDerived(JSON.stringify([folder, generators]), async (files) =>
     deriveComponent(folder, generators, (entry) => {
       const { path = entry, buildPath = "" } = sources.get(entry) ?? {};
       return { path, bytes: files.get(buildPath) ?? Buffer.alloc(0) };
@@ -55,18 +55,18 @@ export async function addKsopsComponent(
   );
 }
 
-function* deriveComponent(
+async function deriveComponent(
   folder: string,
   generators: readonly Generator[],
   read: ReadFile,
-): Steps<Files> {
+): Promise<Files> {
   const outputs: Output[] = [];
   for (const generator of generators) {
-    for (const object of yield* generate(generator, read)) {
+    for (const object of await generate(generator, read)) {
       outputs.push(readOptions(object, generator.where));
     }
   }
-  return yield* writeComponent(folder, outputs);
+  return writeComponent(folder, outputs);
 }
 
 function readOptions(object: JsonObject, where: string): Output {
@@ -86,7 +86,7 @@ function readOptions(object: JsonObject, where: string): Output {
  * Only a generator can merge, replace or ask for a hash. So an object with such an option gets an empty
  * built-in generator, and a patch that fills it.
  */
-function* writeComponent(folder: string, outputs: readonly Output[]): Steps<Files> {
+async function writeComponent(folder: string, outputs: readonly Output[]): Promise<Files> {
   const withOptions = outputs.filter(hasOptions);
   const plain = outputs.filter((each) => !hasOptions(each));
   const unsupported = withOptions.find(({ object }) => !isKind(object, "Secret", "ConfigMap"));
@@ -112,13 +112,11 @@ function* writeComponent(folder: string, outputs: readonly Output[]): Steps<File
     ...withOptions.map((each, index) => [`patch-${index}.yaml`, [patchOf(each)]] as const),
   ];
   const files = new Map<string, Buffer>();
-  const pace = new Pace();
   for (const [name, documents] of documentsByName) {
     const texts: string[] = [];
     for (const document of documents) {
-      const text = serializeCanonical([document]);
-      texts.push(text);
-      if (pace.advance(weightOf(text.length))) yield;
+      texts.push(serializeCanonical([document]));
+      await takeTurn();
     }
     files.set(posix.join(folder, name), Buffer.from(texts.join("\n---\n")));
   }

@@ -2,9 +2,9 @@
 
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
-import type { Steps } from "../../../core/manifests/yaml/steps.ts";
+import { SHORT_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
+import { takeTurn } from "../../clock/system-clock.ts";
 import { readCanonical } from "./canonical.ts";
 import { parseDotenv } from "./ksops-dotenv.ts";
 import { stringsAt, valuesAt } from "./references.ts";
@@ -51,23 +51,26 @@ export function listFiles({ config, where }: Generator): readonly string[] {
   ];
 }
 
-/** The objects that KSOPS would print. It pauses after each file. */
-export function* generate({ config }: Generator, read: ReadFile): Steps<readonly JsonObject[]> {
+/** The objects that KSOPS would print. It takes a turn after each file. */
+export async function generate(
+  { config }: Generator,
+  read: ReadFile,
+): Promise<readonly JsonObject[]> {
   const objects: JsonObject[] = [];
   for (const entry of stringsAt(config, "files")) {
-    objects.push(...(yield* readObjects(read(entry))));
-    yield;
+    objects.push(...readObjects(read(entry)));
+    await takeTurn();
   }
   for (const source of valuesAt(config, "secretFrom").filter(isJsonObject)) {
-    objects.push(yield* buildSecret(source, read));
+    objects.push(await buildSecret(source, read));
   }
   return objects;
 }
 
-function* readObjects({ path, bytes }: ReturnType<ReadFile>): Steps<readonly JsonObject[]> {
+function readObjects({ path, bytes }: ReturnType<ReadFile>): readonly JsonObject[] {
   let objects: readonly JsonObject[] = [];
   try {
-    objects = yield* readCanonical(path, String(bytes), UNINTERRUPTED_LEXEMES_MAX);
+    objects = readCanonical(path, String(bytes), SHORT_LEXEMES_MAX);
   } catch (error) {
     // The parser's message may quote a decrypted value.
     if (!(error instanceof RenderError)) throw error;
@@ -77,7 +80,7 @@ function* readObjects({ path, bytes }: ReturnType<ReadFile>): Steps<readonly Jso
   throw new RenderError({ where: path, what, expected: "YAML objects, or the file in secretFrom" });
 }
 
-function* buildSecret(source: JsonObject, read: ReadFile): Steps<JsonObject> {
+async function buildSecret(source: JsonObject, read: ReadFile): Promise<JsonObject> {
   function readKeys(field: string, encoding: BufferEncoding): readonly [string, string][] {
     return stringsAt(source, field)
       .map(splitKey)
@@ -86,7 +89,7 @@ function* buildSecret(source: JsonObject, read: ReadFile): Steps<JsonObject> {
   const texts = [...readKeys("files", "utf8")];
   for (const { path, bytes } of stringsAt(source, "envs").map(read)) {
     for (const entry of parseDotenv(path, String(bytes))) texts.push(entry);
-    yield;
+    await takeTurn();
   }
   const binaries = readKeys("binaryFiles", "base64");
   const [type] = stringsAt(source, "type");

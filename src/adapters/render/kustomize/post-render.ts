@@ -3,9 +3,9 @@
 
 import type { HelmOptions, PostRenderer } from "../../../core/manifests/render/helm-options.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
-import { listDocumentsInSteps } from "../../../core/manifests/yaml/parser.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
+import { listDocuments } from "../../../core/manifests/yaml/parser.ts";
 import { textAt } from "../../../core/model/object/json.ts";
+import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs } from "../build/inputs.ts";
@@ -98,7 +98,7 @@ async function kustomizeRunOf(text: string, settings: HelmOptions): Promise<RunN
   if (!/\bkind["']?\s*:/.test(text)) return "none";
   if (strategy === "combined" || !text.includes(HOOK_ANNOTATION)) return "main";
   await takeTurn();
-  const [document] = await finishAsync(listDocumentsInSteps(text, 1), takeTurn);
+  const [document] = await offload(text.length, listDocuments, text, 1);
   if (textAt(document?.value, "metadata", "annotations", HOOK_ANNOTATION) === undefined) {
     return "main";
   }

@@ -1,6 +1,5 @@
-import { UNINTERRUPTED_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
-import { finish, finishAsync, type Steps } from "../../../core/manifests/yaml/steps.ts";
-import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { SHORT_LEXEMES_MAX } from "../../../core/manifests/yaml/document.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonObject,
   type Json,
@@ -8,7 +7,7 @@ import {
   parseJson,
   textAt,
 } from "../../../core/model/object/json.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { offload } from "../../../workers/pool.ts";
 import { type Download, downloadError } from "./downloader.ts";
 import { FlowIndexScanner, type Scanner, YamlIndexScanner } from "./index-scanners.ts";
 
@@ -67,7 +66,7 @@ export class IndexReader {
       const incomplete = `it has more than ${PARSED_MIB_MAX} MiB, but no complete list of entries; use the layout of helm repo index`;
       throw this.#error(this.#hasInvalidEntry ? INVALID : incomplete);
     }
-    const index = await finishAsync(parseMapping(this.#head), takeTurn);
+    const index = await offload(this.#head.length, parseIndex, this.#head);
     if (index === undefined) throw this.#error(INVALID);
     this.#entries.length = 0;
     this.#add(listAt(index, "entries", this.#name));
@@ -101,9 +100,7 @@ export class IndexReader {
   }
 
   #parsePart(text: string): Json {
-    const value = this.#hasInvalidEntry
-      ? undefined
-      : finish(parseMapping(text, UNINTERRUPTED_LEXEMES_MAX));
+    const value = this.#hasInvalidEntry ? undefined : parseIndex(text, SHORT_LEXEMES_MAX);
     this.#hasInvalidEntry = value === undefined;
     return value ?? null;
   }
@@ -114,17 +111,17 @@ export class IndexReader {
 }
 
 /** `undefined` if the text is invalid, and `null` if it is no mapping. */
-function* parseMapping(text: string, lexemesMax?: number): Steps<Json | undefined> {
+export function parseIndex(text: string, lexemesMax?: number): Json | undefined {
   try {
-    const value = parseJson(text) ?? (yield* parseYaml(text, lexemesMax));
+    const value = parseJson(text) ?? parseYaml(text, lexemesMax);
     return isJsonObject(value) ? value : null;
   } catch {
     return undefined;
   }
 }
 
-function* parseYaml(text: string, lexemesMax: number | undefined): Steps<unknown> {
-  const [document] = yield* parseSyntaxTreesInSteps(text, {}, lexemesMax);
+function parseYaml(text: string, lexemesMax: number | undefined): unknown {
+  const [document] = parseSyntaxTrees(text, {}, lexemesMax);
   const [error] = document?.errors ?? [];
   if (error !== undefined) throw error;
   const value: unknown = document?.toJS();

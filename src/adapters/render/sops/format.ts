@@ -1,10 +1,6 @@
 import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifests/files/ciphertext.ts";
-import { hasTooManyLines } from "../../../core/manifests/yaml/long-scalars.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
-import {
-  BEYOND_LIMITS,
-  parseSyntaxTreesInSteps,
-} from "../../../core/manifests/yaml/syntax-trees.ts";
+import { hasTooManyLines } from "../../../core/manifests/yaml/document.ts";
+import { BEYOND_LIMITS, parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -12,7 +8,7 @@ import {
   textAt,
   valueAt,
 } from "../../../core/model/object/json.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { offload } from "../../../workers/pool.ts";
 
 export type SopsFormat = "yaml" | "json" | "dotenv" | "ini" | "binary";
 
@@ -30,7 +26,9 @@ export async function detectFormat(path: string, bytes: Buffer): Promise<SopsFor
   const text = bytes.toString();
   if (/^sops_mac=ENC\[/m.test(text)) return "dotenv";
   if (/^\[sops\]\s*$/m.test(text)) return "ini";
-  const root = (await documentsOf(text)).find((each) => textAt(each, "sops", "mac") !== undefined);
+  const root = (await offload(text.length, parseTextValues, text)).find(
+    (each) => textAt(each, "sops", "mac") !== undefined,
+  );
   if (!isJsonObject(root) || isDecryptedInCluster(root)) return undefined;
   if (!text.trimStart().startsWith("{")) return "yaml";
   const wrapsBinaryData = Object.keys(root).length === 2 && typeof root["data"] === "string";
@@ -61,10 +59,10 @@ export async function findSecrets(
   const [stored, decrypted] = [encrypted.toString(), plaintext.toString()];
   if (format === "binary") return wholeFileSecrets(plaintext);
   if (format === "yaml" || format === "json") {
-    const documents = await documentsOf(decrypted);
+    const documents = await offload(decrypted.length, parseTextValues, decrypted);
     // The limit on the lines of a value does not apply to its ciphertext, which is one line.
     if (documents.includes(null) && hasTooManyLines(decrypted)) return wholeFileSecrets(plaintext);
-    return decryptedLeaves(await documentsOf(stored), documents);
+    return decryptedLeaves(await offload(stored.length, parseTextValues, stored), documents);
   }
   const encryptedFileLines = new Set(stored.split("\n"));
   const lines = decrypted.split("\n").filter((line) => !encryptedFileLines.has(line));
@@ -116,9 +114,8 @@ function isComment(item: Json): boolean {
  * Parses YAML documents. Every scalar stays a string, so numbers keep their digits. A document that
  * is not a map, or exceeds the parser's limits, becomes `null`.
  */
-async function documentsOf(text: string): Promise<readonly Json[]> {
-  const documents = await finishAsync(parseSyntaxTreesInSteps(text), takeTurn);
-  return documents.map((document) => {
+export function parseTextValues(text: string): readonly Json[] {
+  return parseSyntaxTrees(text).map((document) => {
     if (document.errors.some(({ code }) => code === BEYOND_LIMITS)) return null;
     try {
       const value: unknown = document.toJS();

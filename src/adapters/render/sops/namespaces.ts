@@ -5,9 +5,8 @@
 import { type Document, isAlias, isCollection, isMap, isPair, isScalar, isSeq } from "yaml";
 import { CIPHERTEXT } from "../../../core/manifests/files/ciphertext.ts";
 import { forEachNode } from "../../../core/manifests/yaml/document.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
-import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { offload } from "../../../workers/pool.ts";
 import type { SopsFormat } from "./format.ts";
 
 type OwnsNamespace = (namespace: string) => boolean;
@@ -25,47 +24,57 @@ export async function findUnprovenNamespace(
   ownsNamespace: OwnsNamespace,
 ): Promise<string | undefined> {
   if (format !== "yaml" && format !== "json") return "it is not a manifest";
-  const documents = await parse(encrypted);
-  const metadata = documents[0]?.get("sops");
-  // sops ignores the case of these keys.
-  const hasPlainKeys =
-    isMap(metadata) && metadata.items.every(({ key }) => /^[a-z_]+$/.test(String(key)));
-  if (!hasPlainKeys || FOREIGN_LINE_BREAK.test(String(encrypted)) || !documents.every(isPlain)) {
-    return "it is not in the form that sops writes";
-  }
-  const namespaces = documents.flatMap(({ contents }) => namespaceNodesOf(contents)).map(textOf);
-  if (namespaces.includes("")) return "it has a document without metadata.namespace";
-  const readable = namespaces.filter((each) => !CIPHERTEXT.test(each));
+  const file = await offload(encrypted.length, readEncrypted, String(encrypted));
+  if (file === undefined) return "it is not in the form that sops writes";
+  if (file.namespaces.includes("")) return "it has a document without metadata.namespace";
+  const readable = file.namespaces.filter((each) => !CIPHERTEXT.test(each));
   if (!readable.every(ownsNamespace)) return "its metadata.namespace is not the stack's own";
-  return readable.length > 0 && (metadata.get("mac_only_encrypted") ?? false) !== false
+  return readable.length > 0 && file.hasPartialMac
     ? "it has mac_only_encrypted, and its metadata.namespace is not encrypted"
     : undefined;
 }
 
-/**
- * Whether all of a decrypted file is for the tenant. A namespace next to a hyphen does not count, because
- * the MAC of `shop-prod` also fits `shop` followed by `-prod`.
- */
+/** `undefined` unless the file is in the form that sops writes. */
+export function readEncrypted(
+  text: string,
+): { readonly namespaces: readonly string[]; readonly hasPartialMac: boolean } | undefined {
+  const documents = parseSyntaxTrees(text, { schema: "core" });
+  const metadata = documents[0]?.get("sops");
+  // sops ignores the case of these keys.
+  const hasPlainKeys =
+    isMap(metadata) && metadata.items.every(({ key }) => /^[a-z_]+$/.test(String(key)));
+  if (!hasPlainKeys || FOREIGN_LINE_BREAK.test(text) || !documents.every(isPlain)) return undefined;
+  return {
+    namespaces: documents.flatMap(({ contents }) => namespaceNodesOf(contents)).map(textOf),
+    hasPartialMac: (metadata.get("mac_only_encrypted") ?? false) !== false,
+  };
+}
+
+/** Whether all of a decrypted file is for the tenant. */
 export async function hasOnlyOwnNamespaces(
   plaintext: Buffer,
   ownsNamespace: OwnsNamespace,
 ): Promise<boolean> {
-  const roots = (await parse(plaintext)).map(({ contents }) => contents);
-  const values = roots.flatMap(leavesOf).filter((each) => textOf(each) !== "");
-  const indexes = new Map(values.map((each, index) => [each, index]));
-  return roots.flatMap(namespaceNodesOf).every((node) => {
-    const index = indexes.get(node);
-    return (
-      index !== undefined &&
-      ownsNamespace(textOf(node)) &&
-      !textOf(values[index - 1]).endsWith("-") &&
-      !textOf(values[index + 1]).startsWith("-")
-    );
-  });
+  const namespaces = await offload(plaintext.length, readDecrypted, String(plaintext));
+  return namespaces.every((each) => each !== undefined && ownsNamespace(each));
 }
 
-async function parse(bytes: Buffer): Promise<readonly Document[]> {
-  return finishAsync(parseSyntaxTreesInSteps(String(bytes), { schema: "core" }), takeTurn);
+/**
+ * The namespace of each object. One next to a hyphen is `undefined` like a missing one, because the MAC of
+ * `shop-prod` also fits `shop` followed by `-prod`.
+ */
+export function readDecrypted(text: string): readonly (string | undefined)[] {
+  const roots = parseSyntaxTrees(text, { schema: "core" }).map(({ contents }) => contents);
+  const values = roots.flatMap(leavesOf).filter((each) => textOf(each) !== "");
+  const indexes = new Map(values.map((each, index) => [each, index]));
+  return roots.flatMap(namespaceNodesOf).map((node) => {
+    const index = indexes.get(node);
+    const isProven =
+      index !== undefined &&
+      !textOf(values[index - 1]).endsWith("-") &&
+      !textOf(values[index + 1]).startsWith("-");
+    return isProven ? textOf(node) : undefined;
+  });
 }
 
 /** Without errors, aliases or repeated keys, on which parsers disagree. */

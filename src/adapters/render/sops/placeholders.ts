@@ -2,13 +2,11 @@ import { type Document, isAlias, visit } from "yaml";
 import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { forEachNode } from "../../../core/manifests/yaml/document.ts";
-import { finishAsync, UNINTERRUPTED_LENGTH_MAX } from "../../../core/manifests/yaml/steps.ts";
-import { parseSyntaxTreesInSteps } from "../../../core/manifests/yaml/syntax-trees.ts";
-import { takeTurn } from "../../clock/system-clock.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
+import { offload } from "../../../workers/pool.ts";
 import { sha256Hex } from "../../digest/digests.ts";
-import { type Decrypted, detectFormat } from "./format.ts";
+import { type Decrypted, detectFormat, type SopsFormat } from "./format.ts";
 
-/** A document is written without a pause. */
 const NODES_MAX = 30_000;
 
 const ENCRYPTED = /ENC\[AES256_GCM,[^[\]\s]*\]/g;
@@ -24,35 +22,46 @@ export const SOPS_PLACEHOLDERS: {
   async decrypt(path, encrypted) {
     const format = await detectFormat(path, encrypted);
     if (format === undefined) return undefined;
-    const secrets: string[] = [];
-    function replace(ciphertext: string): string | number | boolean {
-      const digest = sha256Hex(ciphertext);
-      secrets.push(placeholderOf(digest));
-      if (ciphertext.endsWith("type:bool]")) return false;
-      if (!/type:(?:int|float)\]$/.test(ciphertext)) return placeholderOf(digest);
-      // A five-digit placeholder is valid as a port, and long enough to be masked.
-      const number = 10_000 + (Number.parseInt(digest.slice(0, 6), 16) % 20_000);
-      secrets.push(String(number));
-      return number;
-    }
-    let text = encrypted.toString();
-    if (format === "binary") text = String(replace(text));
-    else if (format === "yaml" || format === "json") {
-      text = await replaceInDocuments(text, { path, format }, replace);
-    } else {
-      const metadata = format === "ini" ? /^\[sops\][^]*/m : /^sops_.*\n?/gm;
-      text = text.replace(metadata, "").replaceAll(ENCRYPTED, (each) => String(replace(each)));
-    }
+    const { text, secrets } = await offload(encrypted.length, withPlaceholders, String(encrypted), {
+      path,
+      format,
+    });
     return { bytes: Buffer.from(text), secrets };
   },
 };
 
-async function replaceInDocuments(
+export function withPlaceholders(
+  encrypted: string,
+  { path, format }: { readonly path: string; readonly format: SopsFormat },
+): { readonly text: string; readonly secrets: readonly string[] } {
+  const secrets: string[] = [];
+  function replace(ciphertext: string): string | number | boolean {
+    const digest = sha256Hex(ciphertext);
+    secrets.push(placeholderOf(digest));
+    if (ciphertext.endsWith("type:bool]")) return false;
+    if (!/type:(?:int|float)\]$/.test(ciphertext)) return placeholderOf(digest);
+    // A five-digit placeholder is valid as a port, and long enough to be masked.
+    const number = 10_000 + (Number.parseInt(digest.slice(0, 6), 16) % 20_000);
+    secrets.push(String(number));
+    return number;
+  }
+  if (format === "binary") return { text: String(replace(encrypted)), secrets };
+  if (format === "yaml" || format === "json") {
+    return { text: replaceInDocuments(encrypted, { path, format }, replace), secrets };
+  }
+  const metadata = format === "ini" ? /^\[sops\][^]*/m : /^sops_.*\n?/gm;
+  const text = encrypted
+    .replace(metadata, "")
+    .replaceAll(ENCRYPTED, (each) => String(replace(each)));
+  return { text, secrets };
+}
+
+function replaceInDocuments(
   text: string,
   { path, format }: { readonly path: string; readonly format: "yaml" | "json" },
   replace: (ciphertext: string) => string | number | boolean,
-): Promise<string> {
-  const documents = await finishAsync(parseSyntaxTreesInSteps(text, { schema: "core" }), takeTurn);
+): string {
+  const documents = parseSyntaxTrees(text, { schema: "core" });
   // Leave the file unchanged if it is invalid or has an alias, which sops never writes. The
   // manifest parser then reports the ciphertext.
   if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;
@@ -87,7 +96,6 @@ async function replaceInDocuments(
   for (const document of documents) {
     checkSize(document, path);
     texts.push(replaceInDocument(document, texts.length));
-    if (text.length > UNINTERRUPTED_LENGTH_MAX) await takeTurn();
   }
   return texts.join("---\n");
 }

@@ -22,7 +22,7 @@ import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, listAt } from "../../../core/model/object/json.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
-import { shareSlices } from "../../runtime/turns.ts";
+import { TimeSlices } from "../../runtime/turns.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered } from "./parsing.ts";
 import { attachesSubmodules, readWithSubmodules } from "./submodules.ts";
@@ -83,6 +83,7 @@ export async function generateAtCommit(
   const { source, now } = options;
   const where = stack.parent?.file ?? "applicationSet";
   const deadlineMs = now() + TIMEOUT_MS;
+  const slices = new TimeSlices();
   function checkDeadline(): void {
     if (now() <= deadlineMs) return;
     const what = `${subjectOf(stack)} takes more than ${TIMEOUT_MS / 1000}s`;
@@ -105,7 +106,7 @@ export async function generateAtCommit(
           : undefined,
         matchesSource:
           matchesSource ?? ((url, revision) => matchesGeneratorSource(stack, url, revision)),
-        finish: shareSlices(),
+        pause: async () => slices.nextIfOver(),
         async readText({ oid }) {
           checkDeadline();
           return decodeText(await source.readBytes(oid)).text;

@@ -6,6 +6,7 @@ import {
   declaredPathOf,
   isDeclaration,
   isMisspelledDeclaration,
+  mayMentionPath,
   readDeclaration,
   resemblesDeclaration,
   type UnreadDeclaration,
@@ -25,7 +26,7 @@ import { findRefusedKeys } from "../../../core/config/children/spec.ts";
 import {
   belongsToTool,
   declareToolObject,
-  readToolObjectInSteps,
+  readToolObject,
   toolsNamed,
 } from "../../../core/config/children/tools.ts";
 import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
@@ -41,14 +42,13 @@ import {
   type ParsedManifest,
   type SkippedInput,
 } from "../../../core/manifests/manifest.ts";
-import type { Steps } from "../../../core/manifests/yaml/steps.ts";
 import { Memos, memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { reuseIfEqual } from "../../runtime/reuse.ts";
-import { finishInSlices } from "../../runtime/turns.ts";
+import { mapInSlices } from "../../runtime/turns.ts";
 import { FieldLocations } from "./field-locations.ts";
 
 export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "allow">> {
@@ -257,47 +257,39 @@ export class DeclarationCache {
     buildPaths: readonly string[],
     options: ChildOptions,
   ): Promise<void> {
-    const objects = await finishInSlices(this.#readToolObjects(documents, options));
+    const objects = await this.#readToolObjects(documents, options);
     await this.#locations.search(objects, buildPaths, commit, options.source);
   }
 
-  *#readToolObjects(
+  async #readToolObjects(
     documents: readonly ParsedManifest[],
     { children, defaultNamespace }: ChildOptions,
-  ): Steps<readonly ToolObject[]> {
-    const objects: ToolObject[] = [];
-    for (const each of documents) {
-      const object = yield* this.#memos.callInSteps(
-        readToolDocument,
-        each,
-        children?.from,
-        defaultNamespace,
-      );
-      if (object !== undefined) objects.push(object);
-    }
-    return objects;
+  ): Promise<readonly ToolObject[]> {
+    const objects = await mapInSlices(documents, (each) =>
+      this.#memos.call(readToolDocument, each, children?.from, defaultNamespace),
+    );
+    return objects.filter((each) => each !== undefined);
   }
 
   /** The ConfigMaps and Secrets in `files`, which children may take inputs from. */
-  *readDataObjects(
+  async readDataObjects(
     files: readonly (readonly ParsedManifest[])[],
     { children, defaultNamespace }: ChildOptions,
-  ): Steps<{ readonly dataObjects?: readonly DataObject[] }> {
+  ): Promise<{ readonly dataObjects?: readonly DataObject[] }> {
     if ((children?.from.length ?? 0) === 0) return {};
-    const dataObjects: DataObject[] = [];
-    for (const each of files.flatMap((file) => this.#memos.call(findDataManifests, file))) {
-      const object = yield* this.#memos.callInSteps(readDataObject, each, defaultNamespace);
-      if (object !== undefined) dataObjects.push(object);
-    }
-    return { dataObjects };
+    const objects = await mapInSlices(
+      files.flatMap((file) => this.#memos.call(findDataManifests, file)),
+      (each) => this.#memos.call(readDataObject, each, defaultNamespace),
+    );
+    return { dataObjects: objects.filter((each) => each !== undefined) };
   }
 
-  *read(
+  async read(
     content: ChildContent,
     options: ChildOptions,
     secrets: SecretValues,
-  ): Steps<Pick<Declarations, "children" | "toolObjects">> {
-    const unlocated = yield* this.#readToolObjects(content.toolDocuments, options);
+  ): Promise<Pick<Declarations, "children" | "toolObjects">> {
+    const unlocated = await this.#readToolObjects(content.toolDocuments, options);
     const toolObjects = unlocated.map((each) => this.#locations.withLocations(each));
     const children = [
       ...this.#readDocumentsAndFolders(content, options, secrets),
@@ -336,7 +328,7 @@ export class DeclarationCache {
     });
     // A document that cannot be parsed also replaces any folder that it mentions.
     const folderDeclarations = [...foldersWithoutDocument.values()].filter(
-      ({ file }) => !unparsed.some(({ paths }) => paths.has(file)),
+      ({ file }) => !unparsed.some((each) => mayMentionPath(each, file)),
     );
     return [...merged, ...folderDeclarations];
   }
@@ -346,8 +338,8 @@ function readToolDocument(
   document: ParsedManifest,
   from: readonly string[] | undefined,
   namespace: string,
-): Steps<ToolObject | undefined> {
-  return readToolObjectInSteps(document, toolsNamed(from), namespace);
+): ToolObject | undefined {
+  return readToolObject(document, toolsNamed(from), namespace);
 }
 
 function findDataManifests(file: readonly ParsedManifest[]): readonly ParsedManifest[] {

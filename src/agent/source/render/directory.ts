@@ -2,16 +2,11 @@ import {
   applyOverrideFile,
   type OverridableSettings,
 } from "../../../core/compat/argocd/overrides.ts";
-import { argoDirectoryFilter } from "../../../core/manifests/files/argocd-directory.ts";
+import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
-import {
-  EMPTY_SELECTION,
-  type FileSelection,
-  type FolderFilter,
-} from "../../../core/manifests/files/selection.ts";
+import { EMPTY_SELECTION, type FileSelection } from "../../../core/manifests/files/selection.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
-import { finishInSlices } from "../../runtime/turns.ts";
 import type { FileToRender } from "./outputs.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
@@ -21,14 +16,14 @@ import type { SelectionOptions } from "./selection-options.ts";
  * repository, so they are read with each commit rather than with the declaration.
  */
 export async function selectDirectory(
-  select: (filter?: FolderFilter) => Promise<FileSelection>,
+  select: (directory?: DirectorySettings) => Promise<FileSelection>,
   { source, defaultNamespace, directory, helm, kustomize }: SelectionOptions,
 ): Promise<{
   readonly selection: FileSelection;
   readonly kustomize: KustomizeSettings | undefined;
 }> {
   if (directory === undefined) return { selection: await select(), kustomize };
-  const initialSelection = await select(argoDirectoryFilter(directory));
+  const initialSelection = await select(directory);
   if (directory.application === undefined || initialSelection.overrides.length === 0) {
     return { selection: initialSelection, kustomize };
   }
@@ -38,15 +33,13 @@ export async function selectDirectory(
     const file = initialSelection.overrides.find((each) => each.path === path);
     if (file === undefined) continue;
     const { text } = decodeText(await source.readBytes(file.entry.oid));
-    const result = await finishInSlices(
-      applyOverrideFile(settings, { path, text }, defaultNamespace),
-    );
+    const result = applyOverrideFile(settings, { path, text }, defaultNamespace);
     if (!result.ok) {
       return { selection: { ...EMPTY_SELECTION, problems: result.problems }, kustomize };
     }
     settings = result.value;
   }
-  const selection = await select(argoDirectoryFilter(settings.directory));
+  const selection = await select(settings.directory);
   return {
     selection: {
       ...selection,

@@ -2,13 +2,9 @@ import { createHash } from "node:crypto";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
-import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
-import {
-  finish,
-  finishAsync,
-  UNINTERRUPTED_LENGTH_MAX,
-} from "../../../core/manifests/yaml/steps.ts";
-import { finishInSlices, takeTurn } from "../../runtime/turns.ts";
+import { parseFile } from "../../../core/manifests/parsing/file.ts";
+import { INLINE_LENGTH_MAX, lengthOf, offload } from "../../../workers/pool.ts";
+import { takeTurn } from "../../runtime/turns.ts";
 
 const SEPARATOR = "\n---\n";
 const CONTENT_LINE = /^(?!---$)[ \t]*[^\s#]/m;
@@ -85,7 +81,7 @@ export class DocumentCache {
 
   async #yieldAfter(length: number): Promise<void> {
     this.#lengthSinceYield += length;
-    if (this.#lengthSinceYield <= UNINTERRUPTED_LENGTH_MAX) return;
+    if (this.#lengthSinceYield <= INLINE_LENGTH_MAX) return;
     this.#lengthSinceYield = 0;
     await takeTurn();
   }
@@ -100,15 +96,16 @@ export class DocumentCache {
   }
 }
 
-/** Like `parseFile`, but yields to the event loop while it reads a large file. */
-export async function parseFileAsync(
-  ...input: Parameters<typeof parseFileInSteps>
-): Promise<ParsedFile> {
-  const steps = parseFileInSteps(...input);
-  const isLarge = input[0].text.length > UNINTERRUPTED_LENGTH_MAX;
-  if (isLarge) return finishAsync(steps, takeTurn);
-  // Variables can make a small file large.
-  return input[1] === undefined ? finish(steps) : finishInSlices(steps);
+/** Like `parseFile`, but a large file does not block the event loop. */
+export async function parseFileAsync(file: SourceFile, variables?: Variables): Promise<ParsedFile> {
+  return offload(file.text.length + growthOf(file.text, variables), parseFile, file, variables);
+}
+
+/** Variables can make a small file large. */
+function growthOf(text: string, variables: Variables | undefined): number {
+  if (variables === undefined) return 0;
+  const names = text.matchAll(/\$\{(\w+)/g).map(([, name = ""]) => name);
+  return lengthOf(names.map((name) => variables.values[name] ?? ""));
 }
 
 /** In YAML, a line of `---` ends a document even inside a string. Each part keeps the line that starts it. */

@@ -2,9 +2,9 @@ import { findDefinitions, locateFindings } from "../../../core/compat/definition
 import type { ToolObject } from "../../../core/compat/tool.ts";
 import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
+import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../runtime/turns.ts";
 
 /**
@@ -44,7 +44,9 @@ export class FieldLocations {
     const byFile = [];
     for (const path of paths) {
       const text = await readFile(path, commit, source);
-      byFile.push(await finishAsync(findDefinitions({ path, text }, kinds), takeTurn));
+      if (!kinds.some((kind) => text.includes(kind))) continue;
+      await takeTurn();
+      byFile.push(await offload(text.length, findDefinitions, { path, text }, kinds));
     }
     const definitions = byFile.flat();
     for (const object of unlocatedObjects) {

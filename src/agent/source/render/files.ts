@@ -33,7 +33,8 @@ import { explainUnreadFile } from "../../../core/manifests/files/unread-input.ts
 import type { SkippedInput, Warning } from "../../../core/manifests/manifest.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { finishInSlices, shareSlices } from "../../runtime/turns.ts";
+import { lengthOfMatching, offload } from "../../../workers/pool.ts";
+import { takeTurn } from "../../runtime/turns.ts";
 import { selectDirectory } from "./directory.ts";
 import { withOverlay } from "./overlay.ts";
 import { withPublishedChart } from "./published-chart.ts";
@@ -97,16 +98,10 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
   const { selection: directorySelection, kustomize } = await selectDirectory(
-    async (filter) =>
+    async (directory) =>
       options.isChartOnly === true
         ? EMPTY_SELECTION
-        : finishInSlices(
-            options.cache.selection.select(entries, {
-              ...options,
-              filter,
-              textOf: (path) => texts.get(path),
-            }),
-          ),
+        : options.cache.selection.select(entries, texts, options, directory),
     options,
   );
   const selection = await withPublishedChart(directorySelection, options);
@@ -114,10 +109,13 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
   const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
     inspectUnrenderedFile(file, options),
   );
-  const finish = shareSlices();
   const overrideProblems = await limit.map(
     isFlux ? [] : selection.overrides,
-    async ({ path, entry }) => finish(checkOverrideFile(path, await readText(entry, source))),
+    async ({ path, entry }) => {
+      const text = await readText(entry, source);
+      await takeTurn();
+      return checkOverrideFile(path, text);
+    },
   );
   const isSkipped = await limit.map(selection.builds, async (file) =>
     isSkippedBuild(file, options),
@@ -230,7 +228,8 @@ async function readFluxRules(
   const ruleProblems = [...texts, ["source.ignore", sourceIgnore] as const]
     .filter(([file]) => paths.length > 0 && !belongsToChild(file, options))
     .flatMap(([file, text]) => findLongRules(file, text));
-  const fluxRules = await finishInSlices(findFluxExclusions(paths, texts, sourceIgnore));
+  const length = lengthOfMatching([...texts.values(), sourceIgnore], paths.length);
+  const fluxRules = await offload(length, findFluxExclusions, paths, texts, sourceIgnore);
   return { fluxRules, ruleProblems };
 }
 

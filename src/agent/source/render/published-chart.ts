@@ -11,10 +11,9 @@ import {
   valuesFolderOf,
 } from "../../../core/manifests/render/published-chart.ts";
 import { withoutOptionalPrefix } from "../../../core/manifests/render/settings.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { matchesGlob } from "../../../core/model/base/glob.ts";
-import { takeTurn } from "../../runtime/turns.ts";
+import { offload } from "../../../workers/pool.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /** The repository path of an entry of `helm.valuesFiles` or `helm.fileParameters`. */
@@ -85,7 +84,7 @@ async function isValuesFile(
     const bytes = await source.readBytes(entry.oid).catch(tolerate(SourceError, "too-large"));
     isValues =
       bytes !== undefined &&
-      (await finishAsync(isHelmValuesText(decodeText(bytes).text), takeTurn));
+      (await offload(bytes.length, isHelmValuesText, decodeText(bytes).text));
     cache.valuesFiles.set(entry.oid, isValues);
   }
   return isValues;

@@ -1,5 +1,4 @@
 import { LRUCache } from "lru-cache";
-import { SelectionCache } from "../../../core/manifests/files/selection-cache.ts";
 import { CommonMetadataCache } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SkippedInput } from "../../../core/manifests/manifest.ts";
@@ -10,6 +9,7 @@ import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { DeclarationCache } from "./declarations.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
 import { DocumentCache, type ParsedText } from "./documents.ts";
+import { SelectionCache } from "./selection-cache.ts";
 
 const CACHED_FILES_MAX = 60_000;
 

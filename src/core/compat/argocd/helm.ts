@@ -5,7 +5,6 @@ import { withoutUnset } from "../../config/values/settings.ts";
 import { OPTIONAL_PREFIX } from "../../manifests/render/settings.ts";
 import type { YamlProblem } from "../../manifests/yaml/document.ts";
 import { parseShortYaml } from "../../manifests/yaml/parser.ts";
-import { finish, type Steps } from "../../manifests/yaml/steps.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import {
@@ -88,7 +87,7 @@ function escapeCommas(value: string): string {
 }
 
 function valuesOf(helm: JsonObject, { diagnostics, memos }: Context): JsonObject | undefined {
-  const { values, problem } = finish(memos.callInSteps(readHelmValues, helm));
+  const { values, problem } = memos.call(readHelmValues, helm);
   if (problem !== undefined) {
     diagnostics.fail(
       `has an error in line ${problem.line} of helm.values: ${problem.what}`,
@@ -101,15 +100,16 @@ function valuesOf(helm: JsonObject, { diagnostics, memos }: Context): JsonObject
 }
 
 /** Reads `valuesObject`, or else `values`. The result has no `values` if they are invalid. */
-export function* readHelmValues(
-  helm: JsonObject,
-): Steps<{ readonly values?: JsonObject; readonly problem?: YamlProblem }> {
+export function readHelmValues(helm: JsonObject): {
+  readonly values?: JsonObject;
+  readonly problem?: YamlProblem;
+} {
   const valuesObject = objectAt(helm, "valuesObject");
   if (valuesObject !== undefined) return { values: valuesObject };
   const text = valueAt(helm, "values") ?? "";
   if (typeof text !== "string") return {};
   // Argo CD runs Helm 3, which adds no final line break to the text.
-  const documents = yield* parseShortYaml(text, Infinity, { total: 0 }, "go");
+  const documents = parseShortYaml(text, Infinity, { total: 0 }, "go");
   // A repeated key is not an error, because Helm uses the last value.
   const problem = documents
     .flatMap(({ problems }) => problems)
@@ -117,10 +117,5 @@ export function* readHelmValues(
   if (problem !== undefined) return { problem };
   const mappings = documents.flatMap(({ value }) => (value === null ? [] : [value]));
   if (!mappings.every(isJsonObject)) return {};
-  let values: JsonObject = {};
-  for (const mapping of mappings) {
-    values = mergeDeeply(values, mapping);
-    yield;
-  }
-  return { values };
+  return { values: mappings.reduce((values, mapping) => mergeDeeply(values, mapping), {}) };
 }

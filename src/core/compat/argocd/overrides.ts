@@ -11,7 +11,6 @@ import { IGNORED_OVERRIDE_KEYS } from "../../manifests/files/argocd-files.ts";
 import type { KustomizeSettings } from "../../manifests/files/overlay.ts";
 import type { HelmSettings } from "../../manifests/render/settings.ts";
 import { parseShortYaml } from "../../manifests/yaml/parser.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import type { Parsed } from "../../model/base/problem.ts";
 import {
@@ -79,14 +78,14 @@ const overridableSchema = z.object({
 });
 
 /** Applies one `.argocd-source*.yaml`. As in a JSON merge patch, a list replaces the Application's list. */
-export function* applyOverrideFile(
+export function applyOverrideFile(
   settings: OverridableSettings,
   file: { readonly path: string; readonly text: string },
   namespace: string,
-): Steps<Parsed<OverridableSettings>> {
+): Parsed<OverridableSettings> {
   const diagnostics = new Diagnostics(file.path, "the override file");
-  const patch = yield* readPatch(file.text, diagnostics);
-  const mapped = yield* mapPatch(patch, settings, namespace, diagnostics);
+  const patch = readPatch(file.text, diagnostics);
+  const mapped = mapPatch(patch, settings, namespace, diagnostics);
   const buildTool = ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replacedKeys = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
@@ -127,8 +126,8 @@ export function* applyOverrideFile(
   };
 }
 
-function* readPatch(text: string, diagnostics: Diagnostics): Steps<JsonObject> {
-  const [document] = yield* parseShortYaml(text, 1);
+function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
+  const [document] = parseShortYaml(text, 1);
   const patch = document?.value ?? {};
   if (!isJsonObject(patch) || document?.problems.some((each) => each.isHarmless !== true)) {
     diagnostics.fail(
@@ -162,12 +161,12 @@ function withCanonicalKeyCase(object: JsonObject, path: string): JsonObject {
   );
 }
 
-function* mapPatch(
+function mapPatch(
   patch: JsonObject,
   { directory, helm }: OverridableSettings,
   namespace: string,
   diagnostics: Diagnostics,
-): Steps<JsonObject> {
+): JsonObject {
   const fields = Object.entries(patch).flatMap(([section, value]) =>
     isJsonObject(value) ? Object.keys(value).map((key) => `${section}.${key}`) : section,
   );
@@ -201,7 +200,7 @@ function* mapPatch(
     return path;
   }
   const memos = new Memos();
-  if (isJsonObject(patch["helm"])) yield* memos.callInSteps(readHelmValues, patch["helm"]);
+  if (isJsonObject(patch["helm"])) memos.call(readHelmValues, patch["helm"]);
   return {
     directory: withoutUnset(objectAt(patch, "directory") ?? {}),
     helm: mapHelm(patch["helm"], { expand, diagnostics, locateFile, memos }),

@@ -3,7 +3,6 @@
 import { z } from "zod";
 import type { ArgoSettings, HealthScript } from "../../config/surroundings/model.ts";
 import { type ArgoObject, UNREADABLE_ADVICE } from "../../config/surroundings/objects.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { Json, JsonObject } from "../../model/object/json.ts";
 import { GeneratorError, readYaml, validateOrThrow } from "./application-set/parameters.ts";
@@ -75,19 +74,15 @@ export function settingsFor(
   return { ...settings, kindFilter: hasRules ? { excluded, included, reason } : undefined };
 }
 
-export function* readSettings({ data, where }: ArgoObject): Steps<SharedSettings> {
-  function* parse<Value>(
-    schema: z.ZodType<Value>,
-    key: string,
-    fallback: JsonObject | [],
-  ): Steps<Value> {
-    return validateOrThrow(schema, (yield* readYaml(data[key] ?? "", key)) ?? fallback, key);
+export function readSettings({ data, where }: ArgoObject): SharedSettings {
+  function parse<Value>(schema: z.ZodType<Value>, key: string, fallback: JsonObject | []): Value {
+    return validateOrThrow(schema, readYaml(data[key] ?? "", key) ?? fallback, key);
   }
   try {
-    const exclusions = yield* parse(kindRulesSchema, "resource.exclusions", []);
-    const inclusions = yield* parse(kindRulesSchema, "resource.inclusions", []);
-    const customizations = yield* parse(customizationsSchema, "resource.customizations", {});
-    const ignoreDifferences = yield* readIgnoreDifferences(data, customizations);
+    const exclusions = parse(kindRulesSchema, "resource.exclusions", []);
+    const inclusions = parse(kindRulesSchema, "resource.inclusions", []);
+    const customizations = parse(customizationsSchema, "resource.customizations", {});
+    const ignoreDifferences = readIgnoreDifferences(data, customizations);
     const diagnostics = new Diagnostics(where, "argocd-cm");
     for (const each of ignoreDifferences) mapIgnoreDifferences(each, false, diagnostics);
     const unreadKeys = Object.keys(data).filter((key) => UNREAD_KEY.test(key));
@@ -99,7 +94,7 @@ export function* readSettings({ data, where }: ArgoObject): Steps<SharedSettings
     return {
       ignoreDifferences,
       healthScripts: healthScripts.length > 0 ? healthScripts : undefined,
-      globalProjects: yield* parse(globalProjectsSchema, "globalProjects", []),
+      globalProjects: parse(globalProjectsSchema, "globalProjects", []),
       exclusions,
       inclusions,
       ...(data["cluster.inClusterEnabled"] === "false" && { isInClusterDisabled: true }),
@@ -150,15 +145,15 @@ function readHealthScripts(
 }
 
 /** @throws {GeneratorError} */
-function* readIgnoreDifferences(
+function readIgnoreDifferences(
   data: ArgoObject["data"],
   customizations: Customizations,
-): Steps<readonly JsonObject[]> {
+): readonly JsonObject[] {
   const textsByKind = readByKind(data, customizations, { type: "ignoreDifferences" });
   const rules: JsonObject[] = [];
   for (const [groupAndKind, text] of textsByKind) {
     const subject = `ignoreDifferences of ${groupAndKind}`;
-    const value = (yield* readYaml(validateOrThrow(z.string(), text, subject), subject)) ?? {};
+    const value = readYaml(validateOrThrow(z.string(), text, subject), subject) ?? {};
     const [kind = "", group = ""] = groupAndKind.split("/").toReversed();
     rules.push({ group, kind, ...validateOrThrow(ignoreSchema, value, subject) });
   }

@@ -2,7 +2,6 @@ import { type StackConfig, toolChildDefaultsOf } from "../../config/agent-config
 import { identifyCluster } from "../../config/surroundings/cluster.ts";
 import type { Surroundings } from "../../config/surroundings/model.ts";
 import type { ArgoObject } from "../../config/surroundings/objects.ts";
-import { finish } from "../../manifests/yaml/steps.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import type { ToolObject } from "../tool.ts";
@@ -79,7 +78,7 @@ export function combineSurroundings(
     memos,
   );
   const settings = configMap
-    ? settingsFor(finish(memos.callInSteps(readSettings, configMap)), cluster.servers[0] ?? "")
+    ? settingsFor(memos.call(readSettings, configMap), cluster.servers[0] ?? "")
     : withoutSettings(unreadable.ConfigMap);
   const reasons = Object.values(failures);
   const what = `run lockstep install again to use Argo CD's projects and settings, because ${reasons[0]}`;

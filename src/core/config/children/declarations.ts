@@ -93,12 +93,20 @@ export interface UnreadDeclaration {
   readonly words: ReadonlySet<string>;
   /** The tokens in the declaration's text, normalised as paths. One of them may be a child's folder. */
   readonly paths: ReadonlySet<string>;
+  /** The text was too long to collect `words` and `paths`, so it may mention any child. */
+  readonly isUnscanned?: true;
 }
 
 /** A child's name, and the file or folder that declares it. */
 export type ChildOrigin = Pick<Declaration, "name" | "file">;
 
+/** A scan takes about 30 times the memory of its text. */
+const SCANNED_LENGTH_MAX = 1024 * 1024;
+
 export function scanUnreadDeclaration(file: string, text: string): UnreadDeclaration {
+  if (text.length > SCANNED_LENGTH_MAX) {
+    return { file, words: new Set(), paths: new Set(), isUnscanned: true };
+  }
   const words = new Set(text.toLowerCase().match(/[a-z\d-]+/g));
   return { file, words, paths: new Set(text.match(/[\w./@+-]+/g)?.map(normalizeFolder)) };
 }
@@ -111,7 +119,13 @@ export function mayBeDeclaredIn(
   unread: readonly UnreadDeclaration[],
   { name, file }: ChildOrigin,
 ): boolean {
-  return unread.some((each) => each.file === file || each.words.has(name) || each.paths.has(file));
+  return unread.some(
+    (each) => each.file === file || each.words.has(name) || mayMentionPath(each, file),
+  );
+}
+
+export function mayMentionPath({ paths, isUnscanned }: UnreadDeclaration, path: string): boolean {
+  return isUnscanned === true || paths.has(path);
 }
 
 /** Whether the child's declaration may be among the inputs that could not be read. */

@@ -7,7 +7,6 @@ import type { Tool, ToolObject } from "../../compat/tool.ts";
 import type { ToolName } from "../../manifests/files/conventions.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { readLabels } from "../../manifests/stack-labels.ts";
-import { finish, type Steps } from "../../manifests/yaml/steps.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { Declaration } from "./declarations.ts";
@@ -50,15 +49,6 @@ export function readToolObject(
   tools: readonly Tool[],
   defaultNamespace: string,
 ): ToolObject | undefined {
-  return finish(readToolObjectInSteps(manifest, tools, defaultNamespace));
-}
-
-/** Like `readToolObject`, but pauses while it reads secret values as YAML. */
-export function* readToolObjectInSteps(
-  manifest: ParsedManifest,
-  tools: readonly Tool[],
-  defaultNamespace: string,
-): Steps<ToolObject | undefined> {
   const { id, body, location } = manifest;
   const tool = tools.find(({ fieldTables }) => fieldTables.has(kindKey(id)));
   const table = tool?.fieldTables.get(kindKey(id));
@@ -72,7 +62,7 @@ export function* readToolObjectInSteps(
     ...(location.object !== undefined && { isBuilt: true }),
     ...readLabels(manifest),
     findings: checkFields(id.kind, body, table),
-    ...(yield* findSecretsAndProblems(manifest, table)),
+    ...findSecretsAndProblems(manifest, table),
   };
 }
 

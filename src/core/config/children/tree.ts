@@ -135,14 +135,14 @@ function indexToolObjects(
 const PRELOAD_COUNT = 50;
 
 /**
- * Configures the children of a parent's next declarations into `input.memos`, and yields in between. Then
- * `buildStackTree`, which cannot pause, finds them there.
+ * Short calls that, in their order, configure the children of a parent's next declarations into `input.memos`.
+ * Then `buildStackTree` finds them there, instead of doing all of that work in one step.
  */
-export function* preloadChildren(
+export function* listPreloads(
   name: string,
   next: Declarations,
   input: Omit<TreeInput, "configured">,
-): Generator<void, void, void> {
+): Generator<() => void> {
   const { agentNamespace, memos, previous } = input;
   const parent = previous?.byName.get(name);
   if (previous === undefined || parent === undefined) return;
@@ -154,12 +154,10 @@ export function* preloadChildren(
   });
   for (let start = 0; start < next.children.length; start += PRELOAD_COUNT) {
     const part = { ...next, children: next.children.slice(start, start + PRELOAD_COUNT) };
-    convertDeclarations(part, parent, objects, memos);
-    yield;
+    yield () => convertDeclarations(part, parent, objects, memos);
   }
   for (const each of convertDeclarations(next, parent, objects, memos).children) {
-    memos.call(configureChild, each, parent, agentNamespace);
-    yield;
+    yield () => memos.call(configureChild, each, parent, agentNamespace);
   }
 }
 

@@ -1,6 +1,5 @@
 import { z } from "zod";
-import { parseYamlInSteps } from "../../manifests/yaml/parser.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
+import { parseYaml } from "../../manifests/yaml/parser.ts";
 import { findRe2Error } from "../../model/base/regex.ts";
 import { isJsonEqual, isJsonList, type Json, membersOf } from "../../model/object/json.ts";
 import type { PullRequestOrigin } from "../agent-config.ts";
@@ -56,25 +55,23 @@ export function withPlainTexts(
  * Whether two results of a template differ only in their strings. If the result for `withPlainTexts` does
  * not, a text has added or removed fields.
  */
-export function* haveSameShape(a: Json, b: Json): Steps<boolean> {
-  return isJsonEqual(yield* shapeOf(a), yield* shapeOf(b));
+export function haveSameShape(a: Json, b: Json): boolean {
+  return isJsonEqual(shapeOf(a), shapeOf(b));
 }
 
 /** The fields of Flux and Argo CD whose strings are parsed as YAML later. */
 const YAML_FIELDS: ReadonlySet<string> = new Set(["patch", "values"]);
 
-function* shapeOf(value: Json, field = ""): Steps<Json> {
+function shapeOf(value: Json, field = ""): Json {
   const shapes: Json[] = [];
   if (typeof value === "object" && value !== null) {
     // A text may be part of a key, so only the order of the keys counts.
-    for (const [step, each] of membersOf(value)) shapes.push(yield* shapeOf(each, String(step)));
+    for (const [step, each] of membersOf(value)) shapes.push(shapeOf(each, String(step)));
     return isJsonList(value) ? shapes : { fields: shapes };
   }
   if (typeof value !== "string" || !YAML_FIELDS.has(field)) return value !== null;
-  for (const document of parseYamlInSteps(value)) {
-    yield;
-    if (document === undefined) continue;
-    shapes.push(document.problems.length === 0 && (yield* shapeOf(document.value)));
+  for (const document of parseYaml(value)) {
+    shapes.push(document.problems.length === 0 && shapeOf(document.value));
   }
   return shapes;
 }

@@ -5,7 +5,6 @@ import { readSettings, toSettingsObject, withoutSettings } from "../../compat/ar
 import type { SourceFile } from "../../manifests/manifest.ts";
 import { parseFile } from "../../manifests/parsing/file.ts";
 import { parseYaml } from "../../manifests/yaml/parser.ts";
-import { finish } from "../../manifests/yaml/steps.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import {
   canonicalText,
@@ -119,7 +118,7 @@ export function findGlobalProjectsInFiles(files: readonly SourceFile[]): readonl
 
 function readEmbedded(value: Json): Json {
   try {
-    return typeof value === "string" ? finish(readYaml(value, KEY)) : value;
+    return typeof value === "string" ? readYaml(value, KEY) : value;
   } catch (error) {
     if (!(error instanceof GeneratorError)) throw error;
     return null;
@@ -127,7 +126,7 @@ function readEmbedded(value: Json): Json {
 }
 
 export function readArgoSettings(configMap: ArgoObject | undefined): ArgoSettings {
-  return configMap ? finish(readSettings(configMap)) : withoutSettings();
+  return configMap ? readSettings(configMap) : withoutSettings();
 }
 
 /** A project's limits with those of its global projects, because a copy has no labels to find them by. */

@@ -3,7 +3,6 @@
 import { type DisclosureRule, WITHOUT_GIT } from "../../drift/disclosure/rule.ts";
 import { formatPath } from "../../drift/ownership/fields/path.ts";
 import { parseShortYaml } from "../../manifests/yaml/parser.ts";
-import { finish } from "../../manifests/yaml/steps.ts";
 import { type Json, membersOf, type PathSegment } from "../../model/object/json.ts";
 import { splitAddress } from "../values/git.ts";
 
@@ -69,7 +68,7 @@ export function listWithheldTexts(
     const isAddress = field === "patch" && PATCH_ADDRESS.test(at.join("/"));
     return isAddress || isHarmless(member, at, WITHOUT_GIT) ? [] : [String(member)];
   }
-  const documents = finish(parseShortYaml(String(value)));
+  const documents = parseShortYaml(String(value));
   const isReadable = documents.every(({ problems }) => problems.every((each) => each.isHarmless));
   return isReadable ? documents.flatMap((each) => collect(each.value, [])) : [String(value)];
 }

@@ -1,5 +1,4 @@
 import { isCollection, isScalar } from "yaml";
-import type { Steps } from "../../manifests/yaml/steps.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { type DocumentEdit, planRemainingChange } from "./changes.ts";
 import {
@@ -20,24 +19,23 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
  * large file one by one would take a minute. If the batch fails, each half is tried.
  * Edits near YAML anchors, and any edit that ends up alone in a batch, are left to the caller.
  */
-export function* editInBatch(
+export function editInBatch(
   source: ParsedSource,
   edits: readonly DocumentEdit[],
   budget: ParseBudget,
-): Steps<{ readonly source: ParsedSource; readonly applied: readonly DocumentEdit[] }> {
+): { readonly source: ParsedSource; readonly applied: readonly DocumentEdit[] } {
   const candidates: SplicedEdit[] = [];
   for (const edit of edits) {
     const candidate = splicedEditOf(source.editable, edit);
     if (candidate !== undefined) candidates.push(candidate);
-    yield;
   }
   const splicedEdits = withoutOverlaps(candidates);
   if (splicedEdits.length < 2 || budget.remaining < 0) return { source, applied: [] };
   const batch = splicedEdits.map(({ edit }) => edit);
-  const edited = yield* tryBatch(source, splicedEdits, budget);
+  const edited = tryBatch(source, splicedEdits, budget);
   if (edited !== undefined) return { source: edited, applied: batch };
-  const first = yield* editInBatch(source, batch.slice(0, batch.length >> 1), budget);
-  const second = yield* editInBatch(first.source, batch.slice(batch.length >> 1), budget);
+  const first = editInBatch(source, batch.slice(0, batch.length >> 1), budget);
+  const second = editInBatch(first.source, batch.slice(batch.length >> 1), budget);
   return { source: second.source, applied: [...first.applied, ...second.applied] };
 }
 
@@ -89,17 +87,17 @@ function withoutOverlaps(splicedEdits: readonly SplicedEdit[]): readonly Spliced
     });
 }
 
-function* tryBatch(
+function tryBatch(
   source: ParsedSource,
   splicedEdits: readonly SplicedEdit[],
   budget: ParseBudget,
-): Steps<ParsedSource | undefined> {
+): ParsedSource | undefined {
   const { editable } = source;
   const text = applySplices(
     editable.text,
     splicedEdits.flatMap(({ splices }) => splices),
   );
-  const edited = yield* parseWithBudget(text, budget);
+  const edited = parseWithBudget(text, budget);
   if (edited === undefined) return undefined;
   const byDocument = Map.groupBy(splicedEdits, ({ edit }) => edit.document);
   const expected = editable.documents.map(({ value }, document) =>
@@ -110,7 +108,7 @@ function* tryBatch(
   );
   const actual = edited.documents.map(({ value }) => value);
   if (!isJsonEqual(expected, actual)) return undefined;
-  const after = yield* reparseManifests(source, text, budget);
+  const after = reparseManifests(source, text, budget);
   const editedObjects = new Set(
     splicedEdits.map(({ edit }) => JSON.stringify([edit.document, edit.manifestPath])),
   );

@@ -1,7 +1,6 @@
 import { isMap, isNode, isScalar, isSeq } from "yaml";
 import type { ManifestLocation, ParsedManifest } from "../../manifests/manifest.ts";
 import { locateNode } from "../../manifests/yaml/document.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
 import { isJsonEqual, type PathSegment, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditOutcome, editFile } from "./file-edits.ts";
@@ -43,11 +42,11 @@ interface EditResult {
  * only twice: before the edits, and to verify them.
  * @returns The file's new text, and the outcomes in the order of the edits.
  */
-export function* editByDocument(
+export function editByDocument(
   path: string,
   file: ParsedTextFile,
   { edits, budget }: { readonly edits: readonly LocatedEdit[]; readonly budget: ParseBudget },
-): Steps<{ readonly text: string; readonly outcomes: readonly EditResult[] }> {
+): { readonly text: string; readonly outcomes: readonly EditResult[] } {
   const parts = splitDocuments(file.text);
   const byPart = Map.groupBy(edits, ({ location }) =>
     parts.findLast(({ linesBefore }) => linesBefore < location.line),
@@ -57,7 +56,7 @@ export function* editByDocument(
   let text = "";
   let linesBefore = 0;
   for (const part of parts) {
-    const edited = yield* editPart(path, { ...part, manifests }, byPart.get(part) ?? [], budget);
+    const edited = editPart(path, { ...part, manifests }, byPart.get(part) ?? [], budget);
     for (const [edit, { outcome, line }] of edited.results) {
       results.set(edit, { outcome, line: linesBefore + line });
     }
@@ -70,7 +69,7 @@ export function* editByDocument(
   if (text === file.text || parts.length === 1) return { text, outcomes };
   const appliedEdits = edits.filter((edit) => results.get(edit)?.outcome === "edited");
   const editedLocations = new Set(appliedEdits.map(({ location }) => location));
-  const after = yield* reparseManifests({ path, ...file }, text, budget);
+  const after = reparseManifests({ path, ...file }, text, budget);
   const areOthersUnchanged =
     after !== undefined &&
     file.manifests.every(
@@ -83,19 +82,19 @@ export function* editByDocument(
 }
 
 /** Applies edits to one part of a file. Line numbers in the result are relative to the part. */
-function* editPart(
+function editPart(
   path: string,
   part: TextPart & { readonly manifests: ParsedTextFile["manifests"] | undefined },
   edits: readonly LocatedEdit[],
   budget: ParseBudget,
-): Steps<{
+): {
   readonly text: string;
   readonly results: readonly (readonly [LocatedEdit, EditResult])[];
-}> {
+} {
   const { text, linesBefore } = part;
   if (edits.length === 0) return { text, results: [] };
-  const editable = yield* parseWithBudget(text, budget);
-  const manifests = part.manifests ?? (yield* parseManifestsWithBudget(path, text, budget));
+  const editable = parseWithBudget(text, budget);
+  const manifests = part.manifests ?? parseManifestsWithBudget(path, text, budget);
   if (editable === undefined || manifests === undefined) {
     return { text, results: edits.map((edit) => [edit, NO_SAFE_EDIT]) };
   }
@@ -104,7 +103,7 @@ function* editPart(
     const position = locateManifest(editable, { line: line - linesBefore, column });
     return position === undefined ? [] : [{ ...request.edit, ...position, request }];
   });
-  const edited = yield* editFile({ path, editable, manifests }, located, budget);
+  const edited = editFile({ path, editable, manifests }, located, budget);
   const results = located.map((edit) => {
     const line = edited.editable.lineAt(offsetOfEdit(edited.editable, edit));
     return [edit.request, { outcome: edited.outcomes.get(edit) ?? "no-safe-edit", line }] as const;

@@ -1,4 +1,3 @@
-import type { Steps } from "../../manifests/yaml/steps.ts";
 import { canonicalText, isJsonEqual, type Json, valueAt } from "../../model/object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editInBatch } from "./batch-edits.ts";
@@ -22,14 +21,14 @@ export type EditOutcome = "edited" | UnadoptedReason;
  * Applies as many edits as possible. After each one, the text is parsed again and may differ only
  * at the edited field, and at the fields of other edits that share a YAML anchor with that field.
  */
-export function* editFile(
+export function editFile(
   original: ParsedSource,
   edits: readonly DocumentEdit[],
   budget: ParseBudget,
-): Steps<{
+): {
   readonly editable: EditableText;
   readonly outcomes: ReadonlyMap<DocumentEdit, EditOutcome>;
-}> {
+} {
   const outcomes = new Map<DocumentEdit, EditOutcome>();
   for (const edit of edits) {
     const document = original.editable.documents[edit.document]?.value ?? null;
@@ -39,7 +38,7 @@ export function* editFile(
   function isPending(edit: DocumentEdit): boolean {
     return RETRYABLE.has(outcomes.get(edit));
   }
-  const batch = yield* editInBatch(original, edits.filter(isPending), budget);
+  const batch = editInBatch(original, edits.filter(isPending), budget);
   let { source } = batch;
   for (const edit of batch.applied) outcomes.set(edit, "edited");
   // One edit can unblock another, for example by replacing the last other alias of an anchor.
@@ -49,9 +48,7 @@ export function* editFile(
       if (!isPending(edit)) continue;
       const otherPendingEdits = edits.filter((other) => other !== edit && isPending(other));
       const result =
-        budget.remaining < 0
-          ? "too-large"
-          : yield* applyEdit(source, { edit, otherPendingEdits, budget });
+        budget.remaining < 0 ? "too-large" : applyEdit(source, { edit, otherPendingEdits, budget });
       outcomes.set(edit, typeof result === "string" ? result : "edited");
       if (typeof result === "string") continue;
       for (const other of otherPendingEdits) {
@@ -83,19 +80,15 @@ interface EditAttempt {
   readonly budget: ParseBudget;
 }
 
-function* applyEdit(
-  source: ParsedSource,
-  attempt: EditAttempt,
-): Steps<ParsedSource | UnadoptedReason> {
+function applyEdit(source: ParsedSource, attempt: EditAttempt): ParsedSource | UnadoptedReason {
   const { edit, budget } = attempt;
   const document = source.editable.documents[edit.document]?.value ?? null;
   const change = planRemainingChange(document, edit);
   if (typeof change === "string") return change;
   let result: ParsedSource | UnadoptedReason = "no-safe-edit";
   for (const { changes, editable } of strategiesFor(source.editable, document, change)) {
-    const edited = yield* applyChanges(editable, edit.document, changes, budget);
-    result =
-      typeof edited === "string" ? edited : yield* verifyEdit(source, edited, change, attempt);
+    const edited = applyChanges(editable, edit.document, changes, budget);
+    result = typeof edited === "string" ? edited : verifyEdit(source, edited, change, attempt);
     if (typeof result !== "string") break;
   }
   return result;
@@ -133,12 +126,12 @@ function strategiesFor(
 }
 
 /** Checks that the file has the same objects, and that only the edited fields have changed. */
-function* verifyEdit(
+function verifyEdit(
   source: ParsedSource,
   edited: EditableText,
   change: ValueChange,
   { edit, otherPendingEdits, budget }: EditAttempt,
-): Steps<ParsedSource | UnadoptedReason> {
+): ParsedSource | UnadoptedReason {
   const after = edited.documents.map(({ value }) => value);
   const expected = source.editable.documents.map(({ value }, index) =>
     index === edit.document ? withChange(value, change) : value,
@@ -152,7 +145,7 @@ function* verifyEdit(
     }
   }
   if (!isJsonEqual(expected, after)) return explainFailure(edited);
-  const reparsed = yield* reparseManifests(source, edited.text, budget);
+  const reparsed = reparseManifests(source, edited.text, budget);
   if (reparsed === undefined) return "no-safe-edit";
   // The parser strips fields such as server-set ones and Lockstep's labels. An edit of those
   // changes no manifest, so it would never reach the cluster. The live items of a reordered list
@@ -174,36 +167,36 @@ const ONE_BY_ONE_LENGTH_MAX = 1024 * 1024;
 /**
  * Applies the changes all at once if possible, because parsing a large text after each one is slow.
  */
-function* applyChanges(
+function applyChanges(
   original: EditableText,
   document: number,
   changes: readonly ValueChange[],
   budget: ParseBudget,
-): Steps<EditableText | UnadoptedReason> {
-  if (changes.length === 1) return yield* applyOneByOne(original, document, changes, budget);
+): EditableText | UnadoptedReason {
+  if (changes.length === 1) return applyOneByOne(original, document, changes, budget);
   const splices = findDisjointSplices(original, document, changes);
-  const edited = splices && (yield* parseWithBudget(applySplices(original.text, splices), budget));
+  const edited = splices && parseWithBudget(applySplices(original.text, splices), budget);
   if (edited !== undefined) {
     const expected = changes.reduce(withChange, original.documents[document]?.value ?? null);
     if (isJsonEqual(edited.documents[document]?.value, expected)) return edited;
   }
   const allowsOneByOne = changes.length * original.text.length <= ONE_BY_ONE_LENGTH_MAX;
-  return allowsOneByOne ? yield* applyOneByOne(original, document, changes, budget) : "too-large";
+  return allowsOneByOne ? applyOneByOne(original, document, changes, budget) : "too-large";
 }
 
 /** Applies changes to one document of a text, which is parsed again after each. */
-export function* applyOneByOne(
+export function applyOneByOne(
   original: EditableText,
   document: number,
   changes: readonly ValueChange[],
   budget: ParseBudget,
-): Steps<EditableText | UnadoptedReason> {
+): EditableText | UnadoptedReason {
   let editable = original;
   for (const change of changes) {
     const splices = findSplices(editable, document, change);
     if (typeof splices === "string") return splices;
     if (splices.length === 0) return "no-safe-edit";
-    const after = yield* parseWithBudget(applySplices(editable.text, splices), budget);
+    const after = parseWithBudget(applySplices(editable.text, splices), budget);
     // An alias whose anchor was removed no longer parses.
     if (after === undefined) return explainFailure(editable);
     editable = after;

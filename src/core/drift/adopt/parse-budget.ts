@@ -1,7 +1,6 @@
 import type { Profile } from "../../catalogue/profiles/profiles.ts";
 import type { ParsedManifest } from "../../manifests/manifest.ts";
-import { parseFileInSteps } from "../../manifests/parsing/file.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
+import { parseFile } from "../../manifests/parsing/file.ts";
 import { haveSameItems } from "../../model/base/memoize.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
@@ -27,25 +26,22 @@ export interface ParsedSource {
 }
 
 /** Calls `parseEditableText`, and subtracts the text's length from the budget. */
-export function* parseWithBudget(
-  text: string,
-  budget: ParseBudget,
-): Steps<EditableText | undefined> {
+export function parseWithBudget(text: string, budget: ParseBudget): EditableText | undefined {
   budget.remaining -= text.length;
-  return yield* parseEditableText(text, budget.profile?.yaml);
+  return parseEditableText(text, budget.profile?.yaml);
 }
 
 /**
  * Parses the manifests of a text, and subtracts its length from the budget. Returns `undefined` if
  * the text is invalid.
  */
-export function* parseManifestsWithBudget(
+export function parseManifestsWithBudget(
   path: string,
   text: string,
   budget: ParseBudget,
-): Steps<readonly ParsedManifest[] | undefined> {
+): readonly ParsedManifest[] | undefined {
   budget.remaining -= text.length;
-  const parsed = yield* parseFileInSteps({ path, text, profile: budget.profile });
+  const parsed = parseFile({ path, text, profile: budget.profile });
   return parsed.ok ? parsed.value.manifests : undefined;
 }
 
@@ -53,12 +49,12 @@ export function* parseManifestsWithBudget(
  * Parses an edited file, and lists the manifests that have changed. Returns `undefined` unless it
  * has the same objects as before, in the same order.
  */
-export function* reparseManifests(
+export function reparseManifests(
   before: Pick<ParsedSource, "path" | "manifests">,
   text: string,
   budget: ParseBudget,
-): Steps<Readonly<Record<"manifests" | "changed", readonly ParsedManifest[]>> | undefined> {
-  const manifests = yield* parseManifestsWithBudget(before.path, text, budget);
+): Readonly<Record<"manifests" | "changed", readonly ParsedManifest[]>> | undefined {
+  const manifests = parseManifestsWithBudget(before.path, text, budget);
   if (manifests === undefined || !haveSameItems(keysOf(before.manifests), keysOf(manifests))) {
     return undefined;
   }

@@ -1,6 +1,5 @@
 import type { Manifest, ParsedManifest } from "../../manifests/manifest.ts";
-import { parseFileInSteps } from "../../manifests/parsing/file.ts";
-import type { Steps } from "../../manifests/yaml/steps.ts";
+import { parseFile } from "../../manifests/parsing/file.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type {
   AdoptableDrift,
@@ -20,19 +19,20 @@ const FILE_LENGTH_MAX = 1024 * 1024;
 
 /**
  * Plans the smallest file edits that make Git match the live values of drifts. Each edited text is
- * parsed again, to verify that it has the live values and that nothing else changed.
+ * parsed again, to verify that it has the live values and that nothing else changed. The result has the
+ * request's budget, because a worker spends a copy of it.
  */
-export function* planAdoption<D extends AdoptableDrift>(
+export function planAdoption<D extends AdoptableDrift>(
   request: AdoptionRequest<D>,
-): Steps<Adoption<D>> {
+): Adoption<D> & Pick<AdoptionRequest<D>, "budget"> {
   const manifests = new Map(request.manifests.map((each) => [objectKey(each.id), each]));
   const editsOrUnadopted = request.drifts.map((drift) => driftEditOf(drift, request, manifests));
   const driftEdits = editsOrUnadopted.flatMap((each) => ("edit" in each ? each : []));
   const unadopted = editsOrUnadopted.flatMap((each) => ("reason" in each ? each : []));
   const byFile = Map.groupBy(driftEdits, ({ manifest }) => manifest.location.file);
-  const adoptions: Partial<Adoption<D>>[] = [];
-  for (const [file, edits] of byFile) adoptions.push(yield* adoptInFile(file, edits, request));
-  return joinAdoptions([{ unadopted }, ...adoptions], request.drifts);
+  const adoptions = Array.from(byFile, ([file, edits]) => adoptInFile(file, edits, request));
+  const { budget, drifts } = request;
+  return { ...joinAdoptions([{ unadopted }, ...adoptions], drifts), ...(budget && { budget }) };
 }
 
 /** Joins adoptions that edit different files, in the order of the drifts. */
@@ -83,18 +83,18 @@ function asUnadopted<D extends AdoptableDrift>(
   return { drift, reason, file: manifest.location.file, line: manifest.location.line };
 }
 
-function* adoptInFile<D extends AdoptableDrift>(
+function adoptInFile<D extends AdoptableDrift>(
   file: string,
   driftEdits: readonly DriftEdit<D>[],
   { files, budget: sharedBudget, profile }: AdoptionRequest<D>,
-): Steps<Partial<Adoption<D>>> {
+): Partial<Adoption<D>> {
   function refuseAll(reason: UnadoptedReason): Partial<Adoption<D>> {
     return { unadopted: driftEdits.map((each) => asUnadopted(each, reason)) };
   }
   const original = files.get(file);
   if (original === undefined) return refuseAll("no-file");
   if (original.length > FILE_LENGTH_MAX) return refuseAll("too-large");
-  const parsed = yield* parseFileInSteps({ path: file, text: original, profile });
+  const parsed = parseFile({ path: file, text: original, profile });
   if (!parsed.ok) return refuseAll("no-safe-edit");
   const { manifests } = parsed.value;
   const byName = Map.groupBy(manifests, ({ id }) => keyWithoutNamespace(id));
@@ -106,11 +106,7 @@ function* adoptInFile<D extends AdoptableDrift>(
   });
   const parseLimit = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: parseLimit, profile };
-  const { text, outcomes } = yield* editByDocument(
-    file,
-    { text: original, manifests },
-    { edits, budget },
-  );
+  const { text, outcomes } = editByDocument(file, { text: original, manifests }, { edits, budget });
   if (sharedBudget !== undefined) sharedBudget.remaining -= parseLimit - budget.remaining;
   const edited: AdoptedDrift<D>[] = [];
   for (const [index, { drift }] of edits.entries()) {

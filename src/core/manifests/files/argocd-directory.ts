@@ -4,8 +4,14 @@
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { isSkippedByArgoCd, OVERRIDE_FILE } from "./argocd-files.ts";
-import { type FolderFilter, KUSTOMIZATION_FILE } from "./selection.ts";
-import { folderOf, isWithin } from "./source-tree.ts";
+import {
+  type FileSelection,
+  type FolderFilter,
+  KUSTOMIZATION_FILE,
+  type SelectOptions,
+  selectFiles,
+} from "./selection.ts";
+import { folderOf, isWithin, type TreeEntry } from "./source-tree.ts";
 
 /** `stacks[].source.directory`. */
 export interface DirectorySettings {
@@ -21,6 +27,17 @@ const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 
 const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 
+/** `selectFiles` with plain data for its functions, so that a worker can run it. */
+export function selectFromTexts(
+  entries: readonly TreeEntry[],
+  texts: ReadonlyMap<string, string>,
+  options: Omit<SelectOptions, "filter" | "textOf">,
+  directory: DirectorySettings | undefined,
+): FileSelection {
+  const filter = directory && argoDirectoryFilter(directory);
+  return selectFiles(entries, { ...options, filter, textOf: (path) => texts.get(path) });
+}
+
 /**
  * Selects the files that Argo CD reads in a folder: its own kustomization or chart, or else plain
  * manifests. `recurse`, `include` and `exclude` force plain manifests.
@@ -28,7 +45,7 @@ const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
 export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
-  return function* filter(entries, folder, textOf) {
+  return (entries, folder, textOf) => {
     const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
       (candidate) =>
@@ -51,17 +68,13 @@ export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
       const what = `the folder cannot be built with ${build}`;
       return { entries: overrides, problems: [{ where: folder, what, expected }] };
     }
-    const entriesToRead: (typeof entries)[number][] = [];
-    for (const entry of entries) {
-      const { path, target } = entry;
-      const isRead =
+    const entriesToRead = entries.filter(
+      ({ path, target }) =>
         isWithin(path, folder) &&
         !(KUSTOMIZATION_FILE.test(path) && isSkippedByArgoCd(textOf(path) ?? "")) &&
         ((target.kind === "submodule" && recurse) ||
-          isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings));
-      if (isRead) entriesToRead.push(entry);
-      yield;
-    }
+          isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
+    );
     const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
     if (problems.length > 0) return { entries: overrides, problems };
     return { entries: [...overrides, ...entriesToRead], problems };

@@ -4,7 +4,6 @@
 import type { Problem } from "../../model/base/problem.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
 import { parseShortYaml } from "../yaml/parser.ts";
-import type { Steps } from "../yaml/steps.ts";
 
 /** Argo CD skips any file of a directory source that contains this marker. */
 export const SKIP_MARKER = "+argocd:skip-file-rendering";
@@ -41,8 +40,8 @@ const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
  * Reports an override file that has settings or does not parse. Rendering without the settings
  * would silently undo them, for example by rolling an image back.
  */
-export function* checkOverrideFile(path: string, text: string): Steps<readonly Problem[]> {
-  const [document] = yield* parseShortYaml(text, 1);
+export function checkOverrideFile(path: string, text: string): readonly Problem[] {
+  const [document] = parseShortYaml(text, 1);
   const keys = Object.entries(isJsonObject(document?.value) ? document.value : {})
     .filter(([key, value]) => !IGNORED_OVERRIDE_KEYS.has(key) && hasSetting(value))
     .map(([key]) => key);

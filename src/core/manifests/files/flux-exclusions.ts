@@ -2,7 +2,6 @@
 // Source: sourceignore/sourceignore.go and sourceignore/gitignore in github.com/fluxcd/pkg.
 
 import { quoted } from "../../model/base/text.ts";
-import type { Steps } from "../yaml/steps.ts";
 import { compileIgnoreLine } from "./ignore-rule.ts";
 import { ancestorsOf, folderOf, isWithin } from "./source-tree.ts";
 
@@ -26,16 +25,16 @@ const DEFAULT_RULES: readonly FluxRule[] = [
 /**
  * Maps each excluded path to the rule that excludes it. The last matching rule wins, and rules from
  * deeper files come later. Unlike in Git, `!` re-includes a file below an excluded folder.
- * It pauses after each rule, because the work grows with the rules times the paths.
+ * The work grows with the rules times the paths.
  *
  * @param ignoreFiles - The text of each `.sourceignore`, by its path.
  * @param configuredRules - The text of `source.ignore`, whose rules come last.
  */
-export function* findFluxExclusions(
+export function findFluxExclusions(
   paths: readonly string[],
   ignoreFiles: ReadonlyMap<string, string>,
   configuredRules = "",
-): Steps<ReadonlyMap<string, FluxRule>> {
+): ReadonlyMap<string, FluxRule> {
   const fileRules = [...ignoreFiles]
     .toSorted(([a], [b]) => ancestorsOf(a).length - ancestorsOf(b).length)
     .flatMap(([path, text]) => parseRules(path, text));
@@ -46,7 +45,6 @@ export function* findFluxExclusions(
       if (rule.pattern.startsWith("!")) excluded.delete(path);
       else excluded.set(path, rule);
     }
-    yield;
   }
   return excluded;
 }

@@ -2,8 +2,7 @@ import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
-import { listDocumentsInSteps } from "../yaml/parser.ts";
-import type { Steps } from "../yaml/steps.ts";
+import { listDocuments } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { ToolName } from "./conventions.ts";
 import { findLongRules } from "./ignore-lines.ts";
@@ -51,7 +50,7 @@ export type FolderFilter = (
   entries: readonly WalkedEntry[],
   folder: string,
   textOf: SelectOptions["textOf"],
-) => Steps<{ readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] }>;
+) => { readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] };
 
 /**
  * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
@@ -127,14 +126,11 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
  * or `options` excludes it, or if it cannot define objects. Inside a kustomization or chart,
  * kustomize or Helm decides which files count.
  */
-export function* selectFiles(
-  entries: readonly TreeEntry[],
-  options: SelectOptions,
-): Steps<FileSelection> {
+export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): FileSelection {
   const tree = new SourceTree(entries, options.textOf);
   const path = normalizeFolder(options.path);
   const target = tree.resolve(path);
-  if (target.kind === "folder") return yield* selectFolder(target.path, tree, options);
+  if (target.kind === "folder") return selectFolder(target.path, tree, options);
   if (target.kind === "submodule") {
     const problem = { where: path, what: explainSubmodule(target.entry, options), expected: "" };
     return { ...EMPTY_SELECTION, problems: [problem], submodules: [target.entry] };
@@ -145,7 +141,7 @@ export function* selectFiles(
     return { ...EMPTY_SELECTION, problems: [{ where: path, what, expected, code: "MissingPath" }] };
   }
   return isBuildFile(path, options)
-    ? yield* selectFolder(folderOf(target.entry.path), tree, options)
+    ? selectFolder(folderOf(target.entry.path), tree, options)
     : { ...EMPTY_SELECTION, plain: [{ path, entry: target.entry }] };
 }
 
@@ -153,14 +149,10 @@ function explainSubmodule({ path }: TreeEntry, { submoduleRefusals }: SelectOpti
   return submoduleRefusals?.get(path) ?? "a Git submodule needs source.submodules";
 }
 
-function* selectFolder(
-  folder: string,
-  tree: SourceTree,
-  options: SelectOptions,
-): Steps<FileSelection> {
+function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
   const { walked, ignoredPaths, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } =
-    options.filter === undefined ? {} : yield* options.filter(walked, folder, options.textOf);
+    options.filter === undefined ? {} : options.filter(walked, folder, options.textOf);
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
@@ -176,7 +168,7 @@ function* selectFolder(
   const isFlux = options.conventions === "flux";
   const { roots, unused } = isFlux
     ? chooseOutermost(kustomizations)
-    : yield* chooseKustomizeRoots(kustomizations, tree);
+    : chooseKustomizeRoots(kustomizations, tree);
   const standaloneFiles = files.filter(
     ({ path }) => !isInsideAny(path, markedFolders) && (!isFlux || /\.ya?ml$/.test(path)),
   );
@@ -465,18 +457,17 @@ const REFERENCE_FIELDS = ["resources", "bases", "components", "generators", "tra
  * @param kustomizations - The text of each kustomization, by folder. At most `KUSTOMIZATIONS_MAX`.
  * @see https://kubectl.docs.kubernetes.io/references/kustomize/kustomization/
  */
-function* chooseKustomizeRoots(
+function chooseKustomizeRoots(
   kustomizations: ReadonlyMap<string, string>,
   tree: SourceTree,
-): Steps<KustomizeRoots> {
+): KustomizeRoots {
   const folders = [...kustomizations.keys()].toSorted();
   const references = new Map<string, readonly string[]>();
   for (const [folder, text] of kustomizations) {
     references.set(
       folder,
-      (yield* referencesOf(folder, text, tree)).filter((each) => kustomizations.has(each)),
+      referencesOf(folder, text, tree).filter((each) => kustomizations.has(each)),
     );
-    yield;
   }
   const reachable = mapValues(references, (direct) =>
     findReachable(direct, (each) => references.get(each) ?? []),
@@ -513,8 +504,8 @@ function isPartOf(folder: string, referrer: string, reachable: ReachableFolders)
  * The repository folders that a kustomization refers to. Invalid YAML gives none, and kustomize
  * reports the error.
  */
-function* referencesOf(folder: string, text: string, tree: SourceTree): Steps<readonly string[]> {
-  const [document] = yield* listDocumentsInSteps(text, 1);
+function referencesOf(folder: string, text: string, tree: SourceTree): readonly string[] {
+  const [document] = listDocuments(text, 1);
   return REFERENCE_FIELDS.flatMap((field) => textsAt(document?.value, field)).flatMap((target) => {
     const found = tree.resolve(`${folder}/${target}`);
     return found.kind === "folder" ? [found.path] : [];

@@ -3,7 +3,6 @@ import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { ParsedManifest } from "../manifest.ts";
-import type { Steps } from "../yaml/steps.ts";
 import { isPlaceholder } from "./placeholders.ts";
 import { findSecretFields, secretsIn } from "./secret-fields.ts";
 
@@ -49,10 +48,10 @@ export function dataOf(object: JsonObject, kind: string): DataObject["data"] {
  * Reads a ConfigMap or Secret from its manifest. Returns `undefined` if Git does not have the
  * content: a controller may fill in an empty object, and generated fields keep their live values.
  */
-export function* readDataObject(
+export function readDataObject(
   manifest: ParsedManifest,
   defaultNamespace: string,
-): Steps<DataObject | undefined> {
+): DataObject | undefined {
   const { id, body, rendering } = manifest;
   if (!isDataObject(manifest) || (rendering?.generated.length ?? 0) > 0) return undefined;
   // Without a cluster, a copy has only those keys of its source that are in Git.
@@ -67,17 +66,15 @@ export function* readDataObject(
     namespace,
     name: id.name,
     data,
-    ...(id.kind === "Secret"
-      ? { stored: toStoredSecret(body) }
-      : yield* findSecretsInData(manifest)),
+    ...(id.kind === "Secret" ? { stored: toStoredSecret(body) } : findSecretsInData(manifest)),
     ...(policy !== "override" && { live: policy === "merge" ? "adds" : "replaces" }),
   };
 }
 
-function* findSecretsInData(
+function findSecretsInData(
   manifest: ParsedManifest,
-): Steps<Pick<DataObject, "secrets" | "hasUnreadSecret">> {
-  const { secrets, hasUnreadSecret } = yield* secretsIn(
+): Pick<DataObject, "secrets" | "hasUnreadSecret"> {
+  const { secrets, hasUnreadSecret } = secretsIn(
     findSecretFields(manifest).filter((each) => each.path[0] === "data" && !each.mayBeCoincidence),
   );
   return { ...(secrets.length > 0 && { secrets }), ...(hasUnreadSecret && { hasUnreadSecret }) };

@@ -2,7 +2,6 @@ import { type Json, membersOf, type PathSegment } from "../../model/object/json.
 import type { ParsedManifest, SecretField } from "../manifest.ts";
 import type { YamlDocument } from "../yaml/document.ts";
 import { parseShortYaml } from "../yaml/parser.ts";
-import type { Steps } from "../yaml/steps.ts";
 import { scalarStringsOf } from "./secret-values.ts";
 import { valuesOf } from "./values/merge.ts";
 
@@ -39,12 +38,12 @@ interface FoundSecrets {
 }
 
 /** The secrets in the fields. If a secret is a YAML mapping, its values count as secrets too. */
-export function* secretsIn(fields: readonly SecretField[]): Steps<FoundSecrets> {
+export function secretsIn(fields: readonly SecretField[]): FoundSecrets {
   const texts = new Set(fields.flatMap(({ secrets }) => secrets));
   const count = { total: 0 };
   const documents: YamlDocument[] = [];
   for (const text of texts) {
-    if (text.includes(":")) documents.push(...(yield* parseShortYaml(text, 1, count)));
+    if (text.includes(":")) documents.push(...parseShortYaml(text, 1, count));
   }
   const parts = documents.flatMap((each) => scalarStringsOf(valuesOf(each)));
   return {

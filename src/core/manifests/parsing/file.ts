@@ -5,8 +5,7 @@ import { explainUnreadDocument, findLfsPointer, isCompleteObject } from "../file
 import type { Variables } from "../inputs/variables/substitution.ts";
 import type { ParsedFile, SkippedInput, SourceFile } from "../manifest.ts";
 import type { TextPosition, YamlDocument, YamlProblem } from "../yaml/document.ts";
-import { parseYamlInSteps } from "../yaml/parser.ts";
-import { finish, type Steps } from "../yaml/steps.ts";
+import { parseYaml } from "../yaml/parser.ts";
 import { OBJECTS_MAX, tooManyObjects } from "./assembly.ts";
 import { describeObject, isObjectLike, type ParsedObjects, parseObject } from "./object.ts";
 
@@ -29,11 +28,6 @@ const CONTROL_CHARACTER = /[\0-\b\v\f\u000E-\u001F\u007F-\u0084\u0086-\u009F]/;
  * applied.
  */
 export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
-  return finish(parseFileInSteps(file, variables));
-}
-
-/** Like `parseFile`, but yields after each document, and within a large one. */
-export function* parseFileInSteps(file: SourceFile, variables?: Variables): Steps<ParsedFile> {
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;
@@ -48,25 +42,23 @@ export function* parseFileInSteps(file: SourceFile, variables?: Variables): Step
   }
   const shouldParse = looksLikeManifest || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return yield* readDocuments(file, looksLikeManifest, variables);
+  return readDocuments(file, looksLikeManifest, variables);
 }
 
 /**
  * Reads the documents of a file. Stops at the limit on errors or objects, or at the first syntax
  * error in a file that does not look like a manifest.
  */
-function* readDocuments(
+function readDocuments(
   file: SourceFile,
   looksLikeManifest: boolean,
   variables: Variables | undefined,
-): Steps<ParsedFile> {
+): ParsedFile {
   const results: DocumentResult[] = [];
   let errorCount = 0;
   let objectCount = 0;
   for (const document of documentsOf(file)) {
-    yield;
-    if (document === undefined) continue;
-    const result = yield* readDocument(document, file, looksLikeManifest, variables);
+    const result = readDocument(document, file, looksLikeManifest, variables);
     if (result !== NON_OBJECT) results.push(result);
     errorCount += result.problems.length;
     objectCount += result.manifests.length;
@@ -78,30 +70,25 @@ function* readDocuments(
   return mergeResults(results, file.path);
 }
 
-function* documentsOf(file: SourceFile): Generator<YamlDocument | undefined, void, void> {
+function* documentsOf(file: SourceFile): Generator<YamlDocument> {
   const { text, profile: { yaml, fluxObjectYaml } = PROFILES.Lockstep } = file;
   const readsFluxObjectsAgain =
     file.declaresFluxChildren === true && file.isBuilt !== true && fluxObjectYaml !== yaml;
-  const otherReading = parseYamlInSteps(text, fluxObjectYaml);
-  for (const document of parseYamlInSteps(text, yaml)) {
+  const otherReading = parseYaml(text, { dialect: fluxObjectYaml });
+  for (const document of parseYaml(text, { dialect: yaml })) {
     const isReadAgain =
       readsFluxObjectsAgain &&
-      document !== undefined &&
       textAt(document.value, "apiVersion")?.includes(".toolkit.fluxcd.io/") === true;
-    yield isReadAgain ? yield* advanceTo(document, otherReading) : document;
+    yield isReadAgain ? advanceTo(document, otherReading) : document;
   }
 }
 
 /** The same document in another reading of its text. */
-function* advanceTo(
-  document: YamlDocument,
-  reading: Iterator<YamlDocument | undefined, void>,
-): Steps<YamlDocument> {
+function advanceTo(document: YamlDocument, reading: Iterator<YamlDocument, void>): YamlDocument {
   const { line } = document.positionOf([]);
   for (let step = reading.next(); step.done !== true; step = reading.next()) {
     const other = step.value;
-    if (other?.value !== null && other?.positionOf([]).line === line) return other;
-    yield;
+    if (other.value !== null && other.positionOf([]).line === line) return other;
   }
   return document;
 }
@@ -146,12 +133,12 @@ function findControlCharacter(text: string): YamlProblem | undefined {
   };
 }
 
-function* readDocument(
+function readDocument(
   document: YamlDocument,
   file: SourceFile,
   looksLikeManifest: boolean,
   variables: Variables | undefined,
-): Steps<DocumentResult> {
+): DocumentResult {
   function select(test: (issue: YamlProblem) => boolean): readonly Problem[] {
     return document.problems.filter(test).map((each) => problemOf(each, file, document.value));
   }
@@ -163,7 +150,7 @@ function* readDocument(
   }
   const { value } = document;
   if (!isObjectLike(value)) return readNonObject(document, file);
-  const objects = yield* parseObject(value, {
+  const objects = parseObject(value, {
     file: file.path,
     profile: file.profile ?? PROFILES.Lockstep,
     isBuilt: file.isBuilt,

@@ -30,7 +30,6 @@ import {
 } from "../manifest.ts";
 import type { TextPosition } from "../yaml/document.ts";
 import { describeCharacter } from "../yaml/pasted-text.ts";
-import type { Steps } from "../yaml/steps.ts";
 import { type PathProblem, stripManifest } from "./normalization.ts";
 
 /** The objects of one document, with its warnings and errors. */
@@ -80,18 +79,14 @@ function hasIdentityKeys(value: JsonObject): boolean {
  * Parses one object, or the items of a `List`. Invalid objects are left out of `manifests`, unless
  * their only errors are misspelt keys.
  */
-export function* parseObject(
-  written: JsonObject,
-  outerContext: ParseContext,
-): Steps<ParsedObjects> {
+export function parseObject(written: JsonObject, outerContext: ParseContext): ParsedObjects {
   const { value, typos } = correctKeys(written);
-  if (typos.size > 0) yield;
   const context =
     outerContext.isBuilt === true
       ? { ...outerContext, object: describeObject(value) }
       : outerContext;
-  if (typos.size === 0) return yield* parseObjectOrList(value, context);
-  const parsed = yield* parseObjectOrList(value, {
+  if (typos.size === 0) return parseObjectOrList(value, context);
+  const parsed = parseObjectOrList(value, {
     ...context,
     // Map a path back to the misspelt key that is in the file.
     positionOf: (steps) =>
@@ -121,21 +116,18 @@ export function describeObject(value: Json): string {
   );
 }
 
-function* parseObjectOrList(value: JsonObject, context: ParseContext): Steps<ParsedObjects> {
+function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObjects {
   const items = itemsOf(value);
-  if (items === undefined) return yield* parseSingle(value, context);
+  if (items === undefined) return parseSingle(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const error = Object.hasOwn(value, "items") ? undefined : findMisplacedItems(value, context);
   if (error !== undefined) return error;
-  const parsed: ParsedObjects[] = [];
-  for (const [index, item] of items.entries()) {
-    const itemContext: ParseContext = {
+  const parsed = items.map((item, index) =>
+    parseItem(item, value, {
       ...context,
       positionOf: (steps) => context.positionOf(["items", index, ...steps]),
-    };
-    parsed.push(yield* parseItem(item, value, itemContext));
-    yield;
-  }
+    }),
+  );
   return {
     manifests: parsed.flatMap((each) => each.manifests),
     warnings: parsed.flatMap((each) => each.warnings),
@@ -170,19 +162,19 @@ function itemsOf(value: JsonObject): Json | undefined {
   return undefined;
 }
 
-function* parseItem(item: Json, list: JsonObject, context: ParseContext): Steps<ParsedObjects> {
+function parseItem(item: Json, list: JsonObject, context: ParseContext): ParsedObjects {
   if (!isJsonObject(item)) return listError(context, [], "a list item is not an object");
   // Items of a typed list such as `ConfigMapList` may omit `apiVersion` and `kind`.
   const kind = (textAt(list, "kind") ?? "").replace(/List$/, "");
   const hasOwnKind = kind === "" || item["kind"] !== undefined || item["apiVersion"] !== undefined;
   const apiVersion = list["apiVersion"] ?? null;
-  return yield* parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
+  return parseObject(hasOwnKind ? item : { ...item, apiVersion, kind }, context);
 }
 
 /** An error in a hook that no rollout runs must not stop the rollouts. */
-function* parseSingle(written: JsonObject, context: ParseContext): Steps<ParsedObjects> {
+function parseSingle(written: JsonObject, context: ParseContext): ParsedObjects {
   if (isTurnedOff(written, context.profile)) return NO_OBJECTS;
-  const parsed = yield* substituteAndParse(written, context);
+  const parsed = substituteAndParse(written, context);
   if (parsed.problems.length === 0 || !isTriggeredOnly(written, context.profile)) return parsed;
   const warnings = parsed.problems.map(({ where, what }) => ({
     where,
@@ -191,14 +183,14 @@ function* parseSingle(written: JsonObject, context: ParseContext): Steps<ParsedO
   return { ...NO_OBJECTS, warnings };
 }
 
-function* substituteAndParse(written: JsonObject, context: ParseContext): Steps<ParsedObjects> {
+function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
   if (
     context.variables === undefined ||
     explainExcludedHook(written, context.profile) !== undefined
   ) {
     return toManifest(written, context);
   }
-  const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = yield* substitute(
+  const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = substitute(
     written,
     context.variables,
     context.profile,

@@ -4,8 +4,7 @@ import { isInRange } from "../../model/versions/range.ts";
 import { parseLooseVersion } from "../../model/versions/version.ts";
 import { hasManifestExtension } from "../files/selection.ts";
 import { folderOf, normalizeFolder } from "../files/source-tree.ts";
-import { listDocumentsInSteps } from "../yaml/parser.ts";
-import type { Steps } from "../yaml/steps.ts";
+import { listDocuments } from "../yaml/parser.ts";
 import type { PublishedChart } from "./settings.ts";
 
 /**
@@ -101,11 +100,9 @@ export function valuesFolderOf(sourcePath: string): string {
  * Whether a text holds Helm values: one mapping with neither `apiVersion` nor `metadata`. SOPS
  * leaves keys readable, except in its binary format, which may hide a manifest under `data`.
  */
-export function* isHelmValuesText(text: string): Steps<boolean> {
+export function isHelmValuesText(text: string): boolean {
   if (/^(?:apiVersion|metadata):/m.test(text)) return false;
-  const documents = (yield* listDocumentsInSteps(text)).filter(
-    ({ value, isBroken }) => isBroken || value !== null,
-  );
+  const documents = listDocuments(text).filter(({ value, isBroken }) => isBroken || value !== null);
   const [document] = documents;
   if (documents.length !== 1 || document?.isBroken !== false) return false;
   const { value } = document;

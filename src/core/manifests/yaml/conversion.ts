@@ -26,7 +26,6 @@ import {
   UNKNOWN_TAG,
   type YamlDialect,
 } from "./scalars.ts";
-import { finish, Pace, type Steps } from "./steps.ts";
 import { compactString } from "./strings.ts";
 
 /** An error or warning at an offset in the text. */
@@ -65,6 +64,7 @@ interface AnchorEntry {
 interface Conversion {
   readonly value: Json;
   readonly problems: readonly ContentProblem[];
+  readonly outline: NodePositions;
 }
 
 const UNFINISHED_ANCHOR: AnchorEntry = { value: undefined, valueCount: 0, length: 0 };
@@ -76,26 +76,19 @@ const UNFINISHED_ANCHOR: AnchorEntry = { value: undefined, valueCount: 0, length
  * @param root - A node parsed with the `yaml` package's failsafe schema. Its depth must already be
  * checked.
  */
-export function convertYaml(root: unknown, aliasedLengthMax: number): Conversion {
-  const { value, problems } = finish(convertYamlInSteps(root, aliasedLengthMax, "kubectl"));
-  return { value, problems };
-}
-
-/** Like `convertYaml`, and also says where the keys and items are. */
-export function* convertYamlInSteps(
+export function convertYaml(
   root: unknown,
   aliasedLengthMax: number,
-  dialect: YamlDialect,
-): Steps<Conversion & { readonly outline: NodePositions }> {
+  dialect: YamlDialect = "kubectl",
+): Conversion {
   const converter = new Converter(dialect, aliasedLengthMax);
-  const value = yield* converter.convert(root, undefined);
+  const value = converter.convert(root, undefined);
   return { value, problems: converter.problems, outline: converter.outline };
 }
 
 class Converter {
   readonly problems: ContentProblem[] = [];
   readonly outline = new NodePositions();
-  readonly #pace = new Pace();
   readonly #dialect: YamlDialect;
   readonly #anchors = new Map<string, AnchorEntry>();
   #isInBrackets = false;
@@ -112,8 +105,7 @@ class Converter {
     this.#remainingAliasedLength = aliasedLengthMax;
   }
 
-  *convert(node: unknown, path: Path | undefined): Steps<Json> {
-    if (this.#pace.advance()) yield;
+  convert(node: unknown, path: Path | undefined): Json {
     this.#valueCount += 1;
     if (isAlias(node)) return this.#aliasValue(node, path);
     if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
@@ -121,9 +113,7 @@ class Converter {
     const valueCountBefore = this.#valueCount;
     const lengthBefore = this.#length;
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, UNFINISHED_ANCHOR);
-    const read = isScalar(node)
-      ? this.#scalarValue(node, path)
-      : yield* this.#collectionValue(node, path);
+    const read = isScalar(node) ? this.#scalarValue(node, path) : this.#collectionValue(node, path);
     const value = typeof read === "string" ? compactString(read) : read;
     if (typeof value === "string") this.#length += value.length;
     if (node.anchor !== undefined) {
@@ -143,23 +133,23 @@ class Converter {
     return this.#report(node, path, { what: scalar.what, expected: scalar.expected });
   }
 
-  *#collectionValue(node: YAMLMap | YAMLSeq, path: Path | undefined): Steps<Json> {
+  #collectionValue(node: YAMLMap | YAMLSeq, path: Path | undefined): Json {
     const kind = isMap(node) ? "map" : "seq";
     if (node.tag !== undefined && node.tag !== "!" && node.tag !== STANDARD_TAG + kind) {
       this.#report(node, path, UNKNOWN_TAG);
     }
     const wasInBrackets = this.#isInBrackets;
     this.#isInBrackets ||= node.flow === true;
-    const value = yield* isMap(node) ? this.#mapValue(node, path) : this.#listValue(node, path);
+    const value = isMap(node) ? this.#mapValue(node, path) : this.#listValue(node, path);
     this.#isInBrackets = wasInBrackets;
     return value;
   }
 
-  *#listValue(list: YAMLSeq, parent: Path | undefined): Steps<Json> {
+  #listValue(list: YAMLSeq, parent: Path | undefined): Json {
     const items: Json[] = [];
     for (const item of list.items) {
       const entry = this.outline.open(items.length, offsetOf(item) ?? 0);
-      items.push(yield* this.convert(item, { parent, step: items.length }));
+      items.push(this.convert(item, { parent, step: items.length }));
       this.outline.close(entry);
     }
     // A copy has no spare capacity.
@@ -194,7 +184,7 @@ class Converter {
     });
   }
 
-  *#mapValue(map: YAMLMap, path: Path | undefined): Steps<Json> {
+  #mapValue(map: YAMLMap, path: Path | undefined): Json {
     const members: Record<string, Json> = {};
     const mergedKeys = new Set<string>();
     for (const { key, value } of map.items) {
@@ -202,13 +192,13 @@ class Converter {
       const written = isScalar(key) ? compactString(String(key.value)) : -1;
       const entry = this.outline.open(written, offsetOf(key) ?? 0);
       if (isMergeKey(key)) {
-        const maps = yield* this.#mergedMaps(key, value, path);
-        yield* this.#merge(maps, { members, mergedKeys }, key, path);
+        const maps = this.#mergedMaps(key, value, path);
+        this.#merge(maps, { members, mergedKeys }, key, path);
         this.outline.close(entry);
         continue;
       }
       const name = this.#keyOf(key, path);
-      const member = yield* this.convert(value, { parent: path, step: name ?? "?" });
+      const member = this.convert(value, { parent: path, step: name ?? "?" });
       this.outline.close(entry);
       if (name === undefined) continue;
       if (Object.hasOwn(members, name) && !mergedKeys.delete(name)) {
@@ -221,12 +211,12 @@ class Converter {
     return members;
   }
 
-  *#merge(
+  #merge(
     maps: readonly JsonObject[],
     { members, mergedKeys }: { members: Record<string, Json>; mergedKeys: Set<string> },
     key: Scalar,
     path: Path | undefined,
-  ): Steps<void> {
+  ): void {
     if (
       mergedKeys.size > 0 &&
       maps.some((map) => Object.keys(map).some((name) => mergedKeys.has(name)))
@@ -236,7 +226,6 @@ class Converter {
     }
     for (const map of maps) {
       for (const name of Object.keys(map)) {
-        if (this.#pace.advance()) yield;
         if (!Object.hasOwn(members, name)) {
           setMember(members, name, map[name] ?? null);
           mergedKeys.add(name);
@@ -251,9 +240,9 @@ class Converter {
   }
 
   /** The maps that a merge key names, highest precedence first. */
-  *#mergedMaps(key: Scalar, value: unknown, path: Path | undefined): Steps<readonly JsonObject[]> {
+  #mergedMaps(key: Scalar, value: unknown, path: Path | undefined): readonly JsonObject[] {
     const issueCountBefore = this.problems.length;
-    const mergeValue = yield* this.convert(value, { parent: path, step: "<<" });
+    const mergeValue = this.convert(value, { parent: path, step: "<<" });
     const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
     const maps = candidates.filter((map) => isJsonObject(map));
     if (maps.length < candidates.length && this.problems.length === issueCountBefore) {

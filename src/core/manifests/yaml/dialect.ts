@@ -1,7 +1,6 @@
 // kubectl's parser accepts some text that YAML 1.2, and therefore the `yaml` package, rejects.
 
 import { CST, Lexer } from "yaml";
-import type { Steps } from "./steps.ts";
 
 /** A marker that `lexAsKubectl` inserts between two JSON objects with no `---` between them. */
 export const NEXT_JSON_OBJECT: unique symbol = Symbol("next JSON object");
@@ -19,20 +18,10 @@ export function isTolerated(code: string, message: string): boolean {
   return code === "MISSING_CHAR" && message.startsWith("Comments must be separated");
 }
 
-const STEP_LENGTH = 64 * 1024;
-
 /** Replaces each lone carriage return with a line feed, and outside JSON the other line breaks of YAML 1.1. */
-export function* normalizeLineBreaks(text: string): Steps<string> {
+export function normalizeLineBreaks(text: string): string {
   const breaks = isJsonStream(text) ? /\r(?!\n)/g : /\r(?!\n)|[\u0085\u2028\u2029]/g;
-  if (text.search(breaks) < 0) return text;
-  let normalized = "";
-  for (let start = 0; start < text.length; start += STEP_LENGTH) {
-    // One more character shows whether a carriage return at the end is alone.
-    const part = text.slice(start, start + STEP_LENGTH + 1);
-    normalized += part.replaceAll(breaks, "\n").slice(0, STEP_LENGTH);
-    yield;
-  }
-  return normalized;
+  return text.replaceAll(breaks, "\n");
 }
 
 /** Lexes a text, adjusted so that the parser reads it as kubectl does. Line numbers are kept. */

@@ -13,10 +13,22 @@ import type { NodePositions } from "./node-positions.ts";
 
 /** The most lexemes in one document. Each takes about a kilobyte in the full parser. */
 export const LEXEMES_MAX = 1_000_000;
-/** The most lexemes in a text that is parsed without a pause. They take about 0.2 s. */
-export const UNINTERRUPTED_LEXEMES_MAX = 30_000;
+/** The most lexemes in a text that is parsed on the main thread. They take about 0.2 s. */
+export const SHORT_LEXEMES_MAX = 30_000;
 /** The size limit of one document. The API server accepts requests of up to 3 MiB. */
 export const DOCUMENT_BYTES_MAX: number = 4 * 1024 * 1024;
+/** A ConfigMap of 1 MiB has more only if its lines average under five characters. */
+export const SCALAR_LINES_MAX = 200_000;
+
+export function hasTooManyLines(text: string): boolean {
+  if (text.length <= SCALAR_LINES_MAX) return false;
+  let count = 0;
+  for (let at = text.indexOf("\n"); at >= 0; at = text.indexOf("\n", at + 1)) {
+    count += 1;
+    if (count > SCALAR_LINES_MAX) return true;
+  }
+  return false;
+}
 
 /** Lines and columns start at 1. */
 export interface TextPosition {

@@ -1,23 +1,23 @@
 import { CST, type Document, isCollection, isScalar, LineCounter, Parser } from "yaml";
 import { utf8Size } from "../../model/base/encoding.ts";
-import { ERRORS_MAX, SlicingComposer } from "./composition.ts";
-import { convertYamlInSteps } from "./conversion.ts";
+import { DialectComposer, ERRORS_MAX } from "./composition.ts";
+import { convertYaml } from "./conversion.ts";
 import { isJsonStream, lexAsKubectl, NEXT_JSON_OBJECT, normalizeLineBreaks } from "./dialect.ts";
 import {
   DOCUMENT_BYTES_MAX,
   forEachNode,
+  hasTooManyLines,
   LEXEMES_MAX,
   locatorOf,
   positionAt,
+  SCALAR_LINES_MAX,
   type TextLines,
   type YamlDocument,
   type YamlIssue,
   type YamlProblem,
 } from "./document.ts";
-import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
 import { explainPastedLine, findUnusualSpaces, findVerbatimRanges } from "./pasted-text.ts";
 import type { YamlDialect } from "./scalars.ts";
-import { Pace, STEP_SIZE, type Steps, weightOf } from "./steps.ts";
 
 /** The deepest nesting of maps and lists. */
 const DEPTH_MAX = 256;
@@ -57,45 +57,47 @@ interface Options {
   readonly linesBefore: number;
   readonly lexemesMax: number;
   readonly aliasedLengthMax: number;
+  /** Whether to stop before a line of `---` that ends a document. */
+  readonly stopsEarly: boolean;
 }
 
-const DEFAULTS: Omit<Options, "count"> = {
+const DEFAULTS: Omit<Options, "count" | "stopsEarly"> = {
   dialect: "kubectl",
   linesBefore: 0,
   lexemesMax: Number.POSITIVE_INFINITY,
   aliasedLengthMax: DOCUMENT_BYTES_MAX,
 };
 
-/** Does the work of `parseYamlInSteps` for any text, with the `yaml` package. */
+/**
+ * Does the work of `parseYaml` for any text, with the `yaml` package.
+ * @returns How much it has read, if it stopped early and the rest remains to be read.
+ */
 export function* parseFullYaml(
   text: string,
   options: Partial<Options> = {},
-): Generator<YamlDocument | undefined, void, void> {
-  const context = { ...DEFAULTS, count: { total: 0 }, ...options, text, lines: new LineCounter() };
-  const composer = new SlicingComposer(text, context.dialect);
+): Generator<YamlDocument, { readonly length: number; readonly lineCount: number } | undefined> {
   const isJson = isJsonStream(text);
+  // Dropping a byte order mark moves the parser's offsets.
+  const stopsEarly = options.stopsEarly === true && !isJson && !text.includes("\uFEFF");
+  const context = { ...DEFAULTS, count: { total: 0 }, ...options, stopsEarly, text, lines: new LineCounter() };
+  const composer = new DialectComposer(text, context.dialect);
   let documentCount = 0;
-  function* read(
-    documents: Iterable<Document.Parsed>,
-  ): Generator<YamlDocument | undefined, void, void> {
+  function* read(documents: Iterable<Document.Parsed>): Generator<YamlDocument> {
     for (const document of documents) {
       const needsStartMarker = documentCount > 0 && !isJson;
-      yield yield* readDocument(document, { ...context, needsStartMarker });
+      yield readDocument(document, { ...context, needsStartMarker });
       documentCount += 1;
     }
   }
-  for (const token of tokensOf(text, context)) {
-    if (token === undefined) {
-      yield;
-      continue;
-    }
+  const parser = new Parser(context.lines.addNewLine);
+  for (const token of tokensOf(text, parser, context)) {
     if ("what" in token) {
       yield brokenDocument(token);
-      return;
+      return undefined;
     }
-    if (token.type === "document" && (yield* composer.prepare(token)) > DEPTH_MAX) {
+    if (token.type === "document" && depthOf(token.value) > DEPTH_MAX) {
       yield brokenDocument({ ...positionAt(context, token.offset), ...TOO_DEEP });
-      return;
+      return undefined;
     }
     yield* read(composer.next(token));
     if (isUnsupportedDirective(token)) {
@@ -107,26 +109,25 @@ export function* parseFullYaml(
   if (documentCount === 0 && errors.length > 0) {
     yield brokenDocument(...syntaxProblems(errors, context));
   }
+  const isStopped = stopsEarly && isBeforeMarker(text, parser);
+  return isStopped ? { length: parser.offset, lineCount: context.lines.lineStarts.length - 1 } : undefined;
 }
 
 /**
- * Yields the top-level tokens and pauses, and stops with an error at the first exceeded limit. Limits are
+ * Yields the top-level tokens, and stops with an error at the first exceeded limit. Limits are
  * checked while lexing, because a complete oversized document could exhaust memory.
  */
 function* tokensOf(
   text: string,
+  parser: Parser,
   context: TextLines & Options,
-): Generator<CST.Token | YamlProblem | undefined, void, undefined> {
-  const { lines, count } = context;
-  const pace = new Pace();
-  const parser = new Parser(lines.addNewLine);
+): Generator<CST.Token | YamlProblem, void, undefined> {
+  const { lines, count, stopsEarly } = context;
   lines.addNewLine(0);
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
-  for (const lexeme of lexAsKubectl(yield* normalizeLineBreaks(text))) {
-    if (pace.advance(lexeme === NEXT_JSON_OBJECT ? 1 : weightOf(lexeme.length))) {
-      settleListItems(parser);
-      yield;
-    }
+  for (const lexeme of lexAsKubectl(normalizeLineBreaks(text))) {
+    // A directive, or the start of the text, has no open value.
+    if (stopsEarly && lexeme === "---" && parser.stack.length > 1 && isBeforeMarker(text, parser)) break;
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);
@@ -144,6 +145,10 @@ function* tokensOf(
   yield* parser.end();
 }
 
+function isBeforeMarker(text: string, { offset }: Parser): boolean {
+  return offset > 0 && text.startsWith("\n---\n", offset - 1);
+}
+
 function findExcess(
   lexeme: string,
   { lexemes, bytes }: Readonly<Record<"lexemes" | "bytes", number>>,
@@ -157,18 +162,13 @@ function findExcess(
   return { ...TOO_LONG, expected: `at most ${Math.min(LEXEMES_MAX, lexemesMax)} YAML tokens` };
 }
 
-/**
- * At a closing `]`, the parser rewrites every item of the list, which is slow for a long one. So
- * another parser closes a list of the items of the last step. The rewrite skips those later.
- */
-export function settleListItems({ stack }: Parser): void {
-  for (const token of stack) {
-    if (token.type !== "flow-collection") continue;
-    const closer = new Parser();
-    const finished = { ...token, items: token.items.slice(-STEP_SIZE, -1) };
-    closer.stack.push({ type: "document", offset: 0, start: [] }, finished);
-    closer.end().next();
+function depthOf(token: CST.Token | null | undefined): number {
+  if (token === null || token === undefined) return 0;
+  let depth = 0;
+  for (const { key, value } of "items" in token ? token.items : []) {
+    depth = Math.max(depth, depthOf(key), depthOf(value));
   }
+  return depth + 1;
 }
 
 interface ParseContext extends TextLines, Options {
@@ -177,7 +177,7 @@ interface ParseContext extends TextLines, Options {
   readonly needsStartMarker: boolean;
 }
 
-function* readDocument(document: Document.Parsed, context: ParseContext): Steps<YamlDocument> {
+function readDocument(document: Document.Parsed, context: ParseContext): YamlDocument {
   const { text, lines, linesBefore, dialect } = context;
   const { contents, errors } = document;
   const start = contents?.range[0] ?? document.range[0];
@@ -197,16 +197,12 @@ function* readDocument(document: Document.Parsed, context: ParseContext): Steps<
     const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
-  const { value, problems, outline } = yield* convertYamlInSteps(
-    contents,
-    context.aliasedLengthMax,
-    dialect,
-  );
+  const { value, problems, outline } = convertYaml(contents, context.aliasedLengthMax, dialect);
   const hasRequiredMarker = !context.needsStartMarker || document.directives.docStart === true;
   if (!hasRequiredMarker && value !== null) {
     return brokenDocument({ ...positionAt(context, start), ...DROPPED_DOCUMENT });
   }
-  const warnings = yield* findUnusualSpaces(text, document.range, findVerbatimRanges(document));
+  const warnings = findUnusualSpaces(text, document.range, findVerbatimRanges(document));
   return {
     value,
     isBroken: false,

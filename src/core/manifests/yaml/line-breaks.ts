@@ -11,7 +11,7 @@ const SPACE_RUN = /[ \t\n\u2028\u2029]+/g;
 const ESCAPE_OR_SPACE_RUN = /\\[^\n\u2028\u2029]|\\?[ \t\n\u2028\u2029]+/g;
 
 /** An escaped line break before an empty line, which the package folds. */
-export const ESCAPE_BEFORE_EMPTY_LINE: RegExp = /\\\r?\n[ \t]*\r?\n/;
+const ESCAPE_BEFORE_EMPTY_LINE = /\\\r?\n[ \t]*\r?\n/;
 
 /**
  * The value of a scalar, or `undefined` if the package reads it correctly.

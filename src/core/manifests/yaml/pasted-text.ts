@@ -3,7 +3,6 @@
 
 import { type Document, isScalar, Scalar } from "yaml";
 import { forEachNode, type YamlIssue } from "./document.ts";
-import { finish, Pace, type Steps } from "./steps.ts";
 
 /** The offsets at which a part of a text starts and ends. */
 export type Range = readonly [number, number, ...number[]];
@@ -51,7 +50,7 @@ function findMistake(line: string): YamlIssue | undefined {
  */
 export function findPastedLines(text: string, document: Document): readonly Mistake[] {
   const mistakes = findMistakes(text, [0, text.length], findVerbatimRanges(document));
-  return finish(mistakes).map(asSyntaxError);
+  return mistakes.map(asSyntaxError);
 }
 
 /** Where the quoted and block scalars are. */
@@ -63,16 +62,14 @@ export function findVerbatimRanges(document: Document): readonly Range[] {
   return ranges;
 }
 
-function* findMistakes(
+function findMistakes(
   text: string,
   [from, to]: Range,
   verbatimRanges: readonly Range[],
-): Steps<readonly Mistake[]> {
+): readonly Mistake[] {
   const issues: Mistake[] = [];
-  const pace = new Pace();
   let rangeIndex = 0;
   for (const { index, 0: line } of text.slice(from, to).matchAll(/^(?! *\t).+/gm)) {
-    if (pace.advance()) yield;
     const offset = from + index;
     while ((verbatimRanges[rangeIndex]?.[1] ?? Infinity) <= offset) rangeIndex += 1;
     if ((verbatimRanges[rangeIndex]?.[0] ?? Infinity) < offset) continue;
@@ -86,13 +83,13 @@ function* findMistakes(
  * Warns about unusual spaces in a valid document. kubectl reads them as part of a key or value,
  * which is seldom intended.
  */
-export function* findUnusualSpaces(
+export function findUnusualSpaces(
   text: string,
   range: Range,
   verbatimRanges: readonly Range[],
-): Steps<readonly Mistake[]> {
+): readonly Mistake[] {
   if (!ANY_UNUSUAL_SPACE.test(text.slice(range[0], range[1]))) return [];
-  return (yield* findMistakes(text, range, verbatimRanges)).map((issue) => ({
+  return findMistakes(text, range, verbatimRanges).map((issue) => ({
     ...issue,
     what: `${issue.what} is read as part of a key or value`,
     isHarmless: true,

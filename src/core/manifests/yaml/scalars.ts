@@ -1,5 +1,4 @@
 import { Scalar } from "yaml";
-import { UNINTERRUPTED_LENGTH_MAX } from "./steps.ts";
 import { normalizeTimestamp } from "./timestamps.ts";
 
 /** An unquoted scalar as kubectl reads it. */
@@ -31,6 +30,7 @@ const FLOAT = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 const UINT64_LIMIT = 2n ** 64n;
 /** Any longer integer rounds to infinity too, and `BigInt` would take seconds to read millions of digits. */
 const DIGITS_MAX = 400;
+const NUMBER_LENGTH_MAX = 64 * 1024;
 const EXACT_INTEGER_MAX = 2n ** 53n;
 
 /**
@@ -82,7 +82,7 @@ export function resolveScalar(
 
 function numberOrText(text: string): PlainScalar {
   // Dropping millions of underscores would take seconds.
-  if (text.length > UNINTERRUPTED_LENGTH_MAX && text.includes("_")) {
+  if (text.length > NUMBER_LENGTH_MAX && text.includes("_")) {
     if (/[^-+.\d_a-fox]/i.test(text)) return { kind: "text", value: text };
     return { kind: "refused", what: "the number is too long", expected: "quotes around the text" };
   }

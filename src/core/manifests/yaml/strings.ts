@@ -9,8 +9,12 @@ const SHARED_LENGTH_MAX = 16_000;
  * byte a character if that is enough. Equal copies then share their memory.
  */
 export function compactString(text: string): string {
-  const copy = String(JSON.parse(JSON.stringify(text)));
-  return copy.length > SHARED_LENGTH_MAX ? copy : intern(copy);
+  return share(String(JSON.parse(JSON.stringify(text))));
+}
+
+/** Makes the string share its memory with equal ones. */
+export function share(text: string): string {
+  return text.length > SHARED_LENGTH_MAX ? text : intern(text);
 }
 
 /** JSON that Go's YAML parser reads as the same value. Unescaped, it rejects these characters or takes them for line breaks. */

@@ -14,12 +14,9 @@ import {
   type SchemaOptions,
   YAMLParseError,
 } from "yaml";
-import { SlicingComposer } from "./composition.ts";
-import { forEachNode, UNINTERRUPTED_LEXEMES_MAX } from "./document.ts";
-import { settleListItems } from "./full-parser.ts";
-import { hasTooManyLines, SCALAR_LINES_MAX } from "./long-scalars.ts";
+import { DialectComposer } from "./composition.ts";
+import { forEachNode, hasTooManyLines, SCALAR_LINES_MAX } from "./document.ts";
 import type { YamlDialect } from "./scalars.ts";
-import { finish, Pace, type Steps, weightOf } from "./steps.ts";
 
 const DEPTH_MAX = 256;
 const TOO_DEEP = `more than ${DEPTH_MAX} levels of nesting`;
@@ -35,23 +32,15 @@ type Options = DocumentOptions & ParseOptions & SchemaOptions & { readonly diale
  * Like `parseAllDocuments` of the `yaml` package, but limits nesting and aliases. The package's
  * recursion can abort the process, and its alias limit misses cycles and empty collections. By
  * default, scalars stay text, and the quadratic check for duplicate keys is off.
- * It does not pause, so it takes only a short text.
+ *
+ * @param lexemesMax For all documents together.
  */
-export function parseSyntaxTrees(text: string, options: Options = {}): readonly Document[] {
-  return finish(parseSyntaxTreesInSteps(text, options, UNINTERRUPTED_LEXEMES_MAX));
-}
-
-/** Like `parseSyntaxTrees`, but pauses in a long text. @param lexemesMax For all documents together. */
-export function* parseSyntaxTreesInSteps(
+export function parseSyntaxTrees(
   text: string,
   options: Options = {},
   lexemesMax: number = Number.POSITIVE_INFINITY,
-): Steps<readonly Document[]> {
-  const { documents, lexemeCount } = yield* parseSyntaxTreesWithoutAliasLimit(
-    text,
-    options,
-    lexemesMax,
-  );
+): readonly Document[] {
+  const { documents, lexemeCount } = parseSyntaxTreesWithoutAliasLimit(text, options, lexemesMax);
   return limitAliases(documents, lexemeCount);
 }
 
@@ -61,35 +50,27 @@ interface SyntaxTrees {
 }
 
 /** For a caller that has its own limit on aliases. */
-export function* parseSyntaxTreesWithoutAliasLimit(
+export function parseSyntaxTreesWithoutAliasLimit(
   text: string,
   { dialect = "kubectl", ...options }: Options,
   lexemesMax: number = Number.POSITIVE_INFINITY,
-): Steps<SyntaxTrees> {
+): SyntaxTrees {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
-  const composer = new SlicingComposer(text, dialect, { resolveKnownTags: true, ...options });
+  const composer = new DialectComposer(text, dialect, { resolveKnownTags: true, ...options });
   const documents: Document[] = [];
-  function* compose(tokens: Iterable<CST.Token>): Steps<void> {
-    for (const token of tokens) {
-      if (token.type === "document") yield* composer.prepare(token);
-      documents.push(...composer.next(token));
-    }
+  function compose(tokens: Iterable<CST.Token>): void {
+    for (const token of tokens) documents.push(...composer.next(token));
   }
-  const pace = new Pace();
   let lexemeCount = 0;
   for (const lexeme of new Lexer().lex(text)) {
     lexemeCount += 1;
     if (lexemeCount > lexemesMax) return refuse(parser, `more than ${lexemesMax} YAML tokens`);
     if (hasTooManyLines(lexeme)) return refuse(parser, TOO_MANY_LINES);
-    if (pace.advance(weightOf(lexeme.length))) {
-      settleListItems(parser);
-      yield;
-    }
-    yield* compose(parser.next(lexeme));
+    compose(parser.next(lexeme));
     if (parser.stack.length > DEPTH_MAX) return refuse(parser, TOO_DEEP);
   }
-  yield* compose(parser.end());
+  compose(parser.end());
   documents.push(...composer.next(undefined));
   return { documents, lexemeCount };
 }

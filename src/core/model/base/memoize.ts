@@ -6,19 +6,31 @@
 export function memoize<Subject extends object, Rest extends readonly unknown[], Result>(
   compute: (subject: Subject, ...rest: Rest) => Result,
 ): (subject: Subject, ...rest: Rest) => Result {
-  const results = new WeakMap<Subject, { readonly rest: Rest; readonly result: Result }>();
-  return (subject, ...rest) => {
-    const cached = results.get(subject);
-    if (cached !== undefined && haveSameItems(cached.rest, rest)) return cached.result;
-    const result = compute(subject, ...rest);
-    results.set(subject, { rest, result });
-    return result;
-  };
+  const results: Results<Result> = new WeakMap();
+  return (subject, ...rest) => recall(results, compute, subject, rest);
+}
+
+type Results<Result> = WeakMap<
+  object,
+  { readonly rest: readonly unknown[]; readonly result: Result }
+>;
+
+function recall<Subject extends object, Rest extends readonly unknown[], Result>(
+  results: Results<Result>,
+  compute: (subject: Subject, ...rest: Rest) => Result,
+  subject: Subject,
+  rest: Rest,
+): Result {
+  const cached = results.get(subject);
+  if (cached !== undefined && haveSameItems(cached.rest, rest)) return cached.result;
+  const result = compute(subject, ...rest);
+  results.set(subject, { rest, result });
+  return result;
 }
 
 /** A cache for the results of module-level pure functions. It lives as long as its owner. */
 export class Memos {
-  #memoized = new WeakMap<object, unknown>();
+  #results = new WeakMap<object, Results<unknown>>();
 
   /** Like `memoize(compute)(subject, ...rest)`. Pass the same function object in each call. */
   call<Subject extends object, Rest extends readonly unknown[], Result>(
@@ -26,43 +38,30 @@ export class Memos {
     subject: Subject,
     ...rest: NoInfer<Rest>
   ): Result {
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that it wraps
-    const cached = this.#memoized.get(compute) as typeof compute | undefined;
-    const memoized = cached ?? memoize(compute);
-    if (cached === undefined) this.#memoized.set(compute, memoized);
-    return memoized(subject, ...rest);
+    return recall(this.#resultsOf(compute), compute, subject, rest);
   }
 
-  /** Like `call`, for work in steps. It pauses after new work, and never for a cached result. */
-  *callInSteps<Subject extends object, Rest extends readonly unknown[], Result>(
-    compute: (subject: Subject, ...rest: Rest) => Generator<undefined, Result, void>,
+  /** Has `run` find the result of `call(compute, subject)`, such as in another thread, unless it is known. */
+  async preload<Subject extends object, Result>(
+    compute: (subject: Subject) => Result,
     subject: Subject,
-    ...rest: NoInfer<Rest>
-  ): Generator<undefined, Result, void> {
-    const createCell = this.call(cellFactoryOf<Result>, compute);
-    const cell = this.call<Subject, Rest, Cell<Result>>(createCell, subject, ...rest);
-    if (cell.done === undefined) {
-      const result = yield* compute(subject, ...rest);
-      // Another caller may have finished during a pause. Both get the same object.
-      cell.done ??= { result };
-      yield;
-    }
-    return cell.done.result;
+    run: () => Promise<Result>,
+  ): Promise<void> {
+    const results = this.#resultsOf(compute);
+    if (results.has(subject)) return;
+    const result = await run();
+    // Another caller may have been faster. All must get the same object.
+    if (!results.has(subject)) results.set(subject, { rest: [], result });
   }
 
   clear(): void {
-    this.#memoized = new WeakMap();
+    this.#results = new WeakMap();
   }
-}
 
-/** Holds the result of work in steps, once that has finished. */
-interface Cell<Result> {
-  done?: { readonly result: Result };
-}
-
-/** A new function for each kind of work, so that each kind has cells of its own. */
-function cellFactoryOf<Result>(_compute: object): () => Cell<Result> {
-  return () => ({});
+  #resultsOf<Result>(compute: (...input: never) => Result): Results<Result> {
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that returns them
+    return this.#results.getOrInsertComputed(compute, () => new WeakMap()) as Results<Result>;
+  }
 }
 
 /** A value that is computed at its first use. */

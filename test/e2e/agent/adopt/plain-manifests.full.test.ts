@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { findAdoptableDrifts } from "../../../../src/agent/operations/preview.ts";
 import { planAdoption } from "../../../../src/core/drift/adopt/plan.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
@@ -100,7 +99,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
 /** Adopts all drift and commits it. Returns the new text and the adopted paths. */
 async function adopt(stack: TestStack, text: string): Promise<AdoptionResult> {
   const { drifts, manifests } = await findAdoptableDrifts(stack.reconciler);
-  const plan = finish(planAdoption({ manifests, files: new Map([[FILE, text]]), drifts }));
+  const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.unadopted.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
   const edited = plan.files.get(FILE) ?? text;
   if (edited !== text) await stack.commit({ [FILE]: edited });

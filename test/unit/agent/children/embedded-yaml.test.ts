@@ -2,14 +2,10 @@ import { expect, test } from "vitest";
 import { resolveTree } from "../../../../src/agent/children/tree-walk.ts";
 import { NO_CONTENT } from "../../../../src/agent/source/render/content.ts";
 import { DeclarationCache } from "../../../../src/agent/source/render/declarations.ts";
-import { preloadEmbeddedYaml } from "../../../../src/core/config/children/embedded-yaml.ts";
-import { buildStackTree } from "../../../../src/core/config/children/tree.ts";
 import { SecretValues } from "../../../../src/core/manifests/inputs/secret-values.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 import { invariant } from "../../../../src/core/model/base/invariant.ts";
 import { Memos } from "../../../../src/core/model/base/memoize.ts";
-import { countPauses } from "../../../support/manifests/steps.ts";
 import { PARENT_URL, treeOf } from "../../../support/stack/stack-tree.ts";
 
 const [PARENT] = treeOf({ children: { from: ["argocd"] } }, {}).stacks;
@@ -45,7 +41,7 @@ const CONTENT = {
 };
 
 const DECLARATIONS = {
-  ...finish(new DeclarationCache().read(CONTENT, OPTIONS, new SecretValues([]))),
+  ...(await new DeclarationCache().read(CONTENT, OPTIONS, new SecretValues([]))),
   isComplete: true,
   argoObjects: [
     {
@@ -59,43 +55,30 @@ const DECLARATIONS = {
 
 const INPUT = { configured: [PARENT], agentNamespace: "agents" };
 
-test("reading declarations and ConfigMaps pauses after each new one, and after no known one", () => {
-  const cache = new DeclarationCache();
-  const files = [manifestsOf("v1", "ConfigMap", { data: { a: "b" } })];
-  function count(): readonly number[] {
-    return [
-      countPauses(cache.read(CONTENT, OPTIONS, new SecretValues([]))).pauses,
-      countPauses(cache.readDataObjects(files, OPTIONS)).pauses,
-    ];
-  }
-  expect(count()).toEqual([3, 3]);
-  expect(count()).toEqual([0, 0]);
-});
+/** Notes the functions that had to run in `call`, because their result was not preloaded. */
+class WatchedMemos extends Memos {
+  readonly #preloaded = new Set<object>();
+  readonly missed: string[] = [];
 
-test("the preload pauses between objects, and reads what a build of the tree reads", () => {
-  expect(countPauses(preloadEmbeddedYaml(DECLARATIONS, new Memos())).pauses).toBeGreaterThan(3);
-  const memos = new Memos();
-  buildStackTree({
-    ...INPUT,
-    memos,
-    declarationsOf: ({ parent }) => (parent ? undefined : DECLARATIONS),
-  });
-  expect(countPauses(preloadEmbeddedYaml(DECLARATIONS, memos)).pauses).toBe(0);
-});
+  override async preload(...input: Parameters<Memos["preload"]>): Promise<void> {
+    await super.preload(...input);
+    this.#preloaded.add(input[1]);
+  }
+
+  override call(compute: (subject: object) => unknown, subject: object, ...rest: []) {
+    if (!this.#preloaded.has(subject)) this.missed.push(compute.name);
+    return super.call(compute, subject, ...rest);
+  }
+}
 
 test("a walk of the tree preloads a parent's YAML before it builds the children", async () => {
-  const memos = new Memos();
-  const pauses: number[] = [];
-  let isRead = false;
-  function liveArgoOf(): undefined {
-    if (isRead) pauses.push(countPauses(preloadEmbeddedYaml(DECLARATIONS, memos)).pauses);
-  }
-  const tree = await resolveTree({ ...INPUT, memos, liveArgoOf }, async ({ parent }) => {
-    isRead = true;
-    return parent ? undefined : DECLARATIONS;
-  });
+  const memos = new WatchedMemos();
+  const tree = await resolveTree({ ...INPUT, memos }, async ({ parent }) =>
+    parent ? undefined : DECLARATIONS,
+  );
   expect(tree.children.get("prod")?.declarations.map(({ spec }) => spec)).toMatchObject(
     Array.from({ length: 3 }, () => ({ helm: { values: { replicas: 2 } } })),
   );
-  expect(pauses[0]).toBe(0);
+  expect(memos.missed).not.toContain("readHelmValues");
+  expect(memos.missed).not.toContain("readSettings");
 });

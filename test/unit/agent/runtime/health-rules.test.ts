@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import { StackHealthRules } from "../../../../src/agent/runtime/health-rules.ts";
 import { readSettings } from "../../../../src/core/compat/argocd/settings.ts";
 import type { HealthConfig } from "../../../../src/core/config/agent-config.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { kindKey } from "../../../../src/core/model/object/object-id.ts";
@@ -142,7 +141,7 @@ function rulesOf(keys: readonly string[], entries: readonly HealthConfig[] = [])
     ...scripts.map(([key, lua]) => [`resource.customizations.${key}`, lua]),
     ["resource.customizations", JSON.stringify(Object.fromEntries(listed))],
   ]);
-  const settings = finish(readSettings({ type: "settings", id: idOf(BOAT), where: "", data }));
+  const settings = readSettings({ type: "settings", id: idOf(BOAT), where: "", data });
   expect(settings.warnings).toEqual([]);
   return new StackHealthRules(entries, settings.healthScripts);
 }

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { shareSlices } from "../../../../src/agent/runtime/turns.ts";
-import type { Steps } from "../../../../src/core/manifests/yaml/steps.ts";
+import { TimeSlices } from "../../../../src/agent/runtime/turns.ts";
 
 test.each([
   [1, "abcd"],
@@ -8,16 +7,15 @@ test.each([
 ])("pieces of work of %i ms each share their slices, and run as %s", async (costMs, expected) => {
   let nowMs = 0;
   let order = "";
-  function* work(name: string): Steps<void> {
-    nowMs += costMs;
-    order += name;
-    yield;
-  }
-  const finish = shareSlices(() => nowMs);
+  const slices = new TimeSlices(() => nowMs);
   const marker = setImmediate(() => {
     order += "|";
   });
-  await Promise.all(["a", "b", "c", "d"].map(async (name) => finish(work(name))));
+  for (const name of "abcd") {
+    nowMs += costMs;
+    order += name;
+    await slices.nextIfOver();
+  }
   clearImmediate(marker);
   expect(order).toBe(expected);
 });

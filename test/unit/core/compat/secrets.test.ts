@@ -9,9 +9,8 @@ import { readDataObject } from "../../../../src/core/manifests/inputs/data-objec
 import type { Variables } from "../../../../src/core/manifests/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import type { RenderedFile } from "../../../../src/core/manifests/render/rendered-file.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 import { helmRelease, kustomization } from "../../../support/agent/flux-inputs.ts";
-import { slowList } from "../../../support/manifests/steps.ts";
+import { slowList } from "../../../support/manifests/slow-list.ts";
 
 /**
  * Reads a Flux object. Returns the secret values in its Helm values, variables and patches, and the
@@ -119,18 +118,16 @@ test("all values of a ConfigMap are secret if its secrets are too long to read",
   });
   const parsed = parseFile({ path: "a.yaml", text }, LONG_SECRETS);
   const [manifest] = parsed.ok ? parsed.value.manifests : [];
-  const object = manifest && finish(readDataObject(manifest, "shop"));
+  const object = manifest && readDataObject(manifest, "shop");
   const source = { kind: "ConfigMap", name: "a" } as const;
   const valuesFrom = [{ ...source, valuesKey: "OTHER" }];
-  const { secrets, variables } = finish(
-    resolveInputs(
-      {
-        namespace: "shop",
-        helm: { releaseName: "db", valuesFiles: [], values: {}, valuesFrom },
-        substitute: { vars: {}, from: [source] },
-      },
-      () => ({ state: "present", data: {}, ...object }),
-    ),
+  const { secrets, variables } = resolveInputs(
+    {
+      namespace: "shop",
+      helm: { releaseName: "db", valuesFiles: [], values: {}, valuesFrom },
+      substitute: { vars: {}, from: [source] },
+    },
+    () => ({ state: "present", data: {}, ...object }),
   );
   expect(secrets).toContain("db");
   expect(variables?.ok && variables.value?.secretNames).toContain("OTHER");

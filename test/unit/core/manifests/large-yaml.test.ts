@@ -1,20 +1,20 @@
+import { parseFullYaml } from "../../../../src/core/manifests/yaml/full-parser.ts";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
-import { parseFile, parseFileInSteps } from "../../../../src/core/manifests/parsing/file.ts";
-import { readCommonSubset } from "../../../../src/core/manifests/yaml/common-subset.ts";
+import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+import { parseOrdinaryYaml } from "../../../../src/core/manifests/yaml/fast-parser.ts";
 import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 const HEAD = "apiVersion: v1\nkind: Thing\nmetadata:\n  name: a\n";
-/** The fast reader leaves anchors to the full parser. */
+/** The fast parser leaves anchors to the full parser. */
 const ANCHOR = "anchored: &a 1\n";
 
 function repeat(count: number, line: (index: number) => string): string {
   return Array.from({ length: count }, (_, index) => line(index)).join("");
 }
 
-describe("the fast reader", () => {
+describe("the fast parser", () => {
   it.each([
     ["a plain scalar with an empty line", "a: b\n  c\n\n  d\n", "b c\nd"],
     ["a scalar below its key", "a:\n  b\n  c\n", "b c"],
@@ -25,50 +25,28 @@ describe("the fast reader", () => {
     ["a non-breaking space in a block", "a: |\n  \u00A0b\n", "\u00A0b\n"],
     ["a document of 2 MB", `a: ${"b".repeat(2e6)}\n`, "b".repeat(2e6)],
   ])("reads %s", (_, text, expected) => {
-    expect(finish(readCommonSubset(text, 0, "kubectl"))?.document?.value).toEqual({ a: expected });
-  });
-});
-
-describe("parsing in steps", () => {
-  const keys = repeat(10_000, (index) => `k${index}: 1\n`);
-  const item = "- {apiVersion: v1, kind: Thing, metadata: {name: a}}\n";
-
-  it.each([
-    ["a large map", HEAD + keys, 4],
-    // 34 steps lex it, 7 compose it, and 4 convert it.
-    ["a large map for the full parser", HEAD + ANCHOR + keys, 45],
-    ["comments", HEAD + ANCHOR + "# c\n".repeat(10_000), 9],
-    ["empty documents", HEAD + "---\n".repeat(100), 100],
-    ["the items of a List", `apiVersion: v1\nkind: List\nitems:\n${item.repeat(100)}`, 100],
-  ])("pauses within %s", (_, text, stepsMin) => {
-    expect([...parseFileInSteps({ path: "a.yaml", text })].length).toBeGreaterThanOrEqual(stepsMin);
-  });
-});
-
-describe("a collection that the full parser composes in slices", () => {
-  const numbers = Array.from({ length: 5_000 }, (_, index) => index);
-  const map = Object.fromEntries(numbers.map((index) => [`k${index}`, index]));
-  const blockMap = repeat(5_000, (index) => `  k${index}: ${index}\n`);
-
-  it.each([
-    ["a map", `\n${blockMap}`, map],
-    ["a list", `\n${repeat(5_000, (index) => `- ${index}\n`)}`, numbers],
-    ["a map in brackets", `${JSON.stringify(map)}\n`, map],
-    ["nested lists in brackets", `${JSON.stringify([numbers, numbers])}\n`, [numbers, numbers]],
-  ])("keeps all of %s", (_, text, large) => {
-    const [document] = parseYaml(`${ANCHOR}large: ${text}last: *a\n`);
-    expect(document?.problems).toEqual([]);
-    expect(document?.value).toEqual({ anchored: 1, large, last: 1 });
-  });
-
-  it("has its errors reported in order, with those around it", () => {
-    const [document] = parseYaml(`a: @\nb:\n  c: @\n${blockMap}  d: @\n e: 1\n`);
-    expect(document?.problems.map(({ line }) => line)).toEqual([1, 3, 5_004, 5_005]);
+    expect(parseOrdinaryYaml(text, 0, "kubectl")?.document?.value).toEqual({ a: expected });
   });
 });
 
 it.each([
-  ["fast reader", ""],
+  ["a key on the line of a list item", 'a:\n- "b" c: d\n'],
+  ["a tab as indentation", "a: b\n\t\n c\n"],
+])("%s is an error, although js-yaml accepts it", (_, text) => {
+  expect(parseYaml(text).next().value?.isBroken).toBe(true);
+});
+
+it.each([
+  ["stops before the next document", "a: [\n---\nb: 1\n", { length: 5, lineCount: 1 }],
+  ["keeps a directive with its document", "%YAML 1.2\n---\nb: 1\n", undefined],
+])("the full parser %s, so that the fast one can go on", (_, text, expected) => {
+  const documents = parseFullYaml(text, { stopsEarly: true });
+  documents.next();
+  expect(documents.next()).toEqual({ done: true, value: expected });
+});
+
+it.each([
+  ["fast parser", ""],
   ["full parser", ANCHOR],
 ])("documents from the %s share their strings, and do not keep the text", (_, anchor) => {
   setFlagsFromString("--expose-gc");

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { checkOverrideFile } from "../../../../src/core/manifests/files/argocd-files.ts";
 import { findFluxExclusions } from "../../../../src/core/manifests/files/flux-exclusions.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 test.each([
   [{}, "app/.circleci/a.yaml", ".circleci/"],
@@ -16,9 +15,9 @@ test.each([
   [{ "app/.sourceignore": "a.yaml" }, "application/a.yaml", undefined],
   [{ "app/.sourceignore": "!a.yaml", ".sourceignore": "a.yaml" }, "app/a.yaml", undefined],
 ])("with the files %j, the Flux pattern that excludes %s is %s", (files, path, pattern) => {
-  expect(
-    finish(findFluxExclusions([path], new Map(Object.entries(files)))).get(path)?.pattern,
-  ).toBe(pattern);
+  expect(findFluxExclusions([path], new Map(Object.entries(files))).get(path)?.pattern).toBe(
+    pattern,
+  );
 });
 
 test.each([
@@ -31,9 +30,7 @@ test.each([
 ])(
   "for the Argo CD override file %j, the error, if any, advises using: %s",
   (text, destination) => {
-    expect(
-      finish(checkOverrideFile(".argocd-source.yaml", text)).map(({ expected }) => expected),
-    ).toEqual(
+    expect(checkOverrideFile(".argocd-source.yaml", text).map(({ expected }) => expected)).toEqual(
       [destination]
         .filter((each) => each !== undefined)
         .map((each): unknown => expect.stringContaining(each)),

@@ -1,8 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { readHelmValues } from "../../../../src/core/compat/argocd/helm.ts";
-import { parseValuesInSteps } from "../../../../src/core/manifests/inputs/values/merge.ts";
-import { listDocumentsInSteps, parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
+import { parseValues } from "../../../../src/core/manifests/inputs/values/merge.ts";
+import { listDocuments, parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
 
 /**
  * Formats each document as JSON or as `<line>:<column> <error>`. Documents are joined by `|`,
@@ -212,9 +211,9 @@ describe("forms that Go's parser reads in its own way", () => {
   ])(
     "%j is %j for Flux's files and either tool's values, and %j for kubectl",
     (text, forTool, forKubectl) => {
-      expect(finish(listDocumentsInSteps(text, 1, "kustomize"))[0]?.value).toEqual({ a: forTool });
-      expect(finish(parseValuesInSteps(text))).toEqual({ a: forTool });
-      expect(finish(readHelmValues({ values: text })).values).toEqual({ a: forTool });
+      expect(listDocuments(text, 1, "kustomize")[0]?.value).toEqual({ a: forTool });
+      expect(parseValues(text)).toEqual({ a: forTool });
+      expect(readHelmValues({ values: text }).values).toEqual({ a: forTool });
       expect(parseAndFormat(text)).toBe(JSON.stringify({ a: forKubectl }));
     },
   );

@@ -1,7 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { isTextNeeded, selectFiles } from "../../../../src/core/manifests/files/selection.ts";
 import { folderOf, type TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 /**
  * Builds a tree with one entry for each line: `path` or `path: text` for a file, `path -> target`
@@ -40,15 +39,13 @@ function selectAndFormat(
 ): string {
   const { entries, texts } = treeOf(lines);
   const pathsWithText = new Set(entries.filter(isTextNeeded).map(({ path }) => path));
-  const selected = finish(
-    selectFiles(entries, {
-      markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
-      path: ".",
-      reportsPath: "drift-reports",
-      ...options,
-      textOf: (path) => (pathsWithText.has(path) ? texts.get(path) : undefined),
-    }),
-  );
+  const selected = selectFiles(entries, {
+    markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
+    path: ".",
+    reportsPath: "drift-reports",
+    ...options,
+    textOf: (path) => (pathsWithText.has(path) ? texts.get(path) : undefined),
+  });
   if (selected.problems.length > 0) {
     return selected.problems.map(({ where, what }) => `${where}: ${what}`).join(" | ");
   }

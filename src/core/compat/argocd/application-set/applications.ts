@@ -20,13 +20,12 @@ import {
   splitEntry,
   templateOf,
 } from "./generators.ts";
-import { type GeneratorCommit, runSteps } from "./git.ts";
+import { type GeneratorCommit, readYamlAndPause } from "./git.ts";
 import {
   GeneratorError,
   mapSoundElements,
   mergeDeeply,
   type Parameters,
-  readYaml,
   validateOrThrow,
   WholeSetError,
 } from "./parameters.ts";
@@ -142,7 +141,7 @@ async function fillTemplate(
     templates.fillText(templatePatch ?? "", parameters),
   ]);
   const parsed =
-    patchText === "" ? null : await runSteps(repository, readYaml(patchText, "templatePatch"));
+    patchText === "" ? null : await readYamlAndPause(repository, patchText, "templatePatch");
   const patch = validateOrThrow(mappingListSchema.element, parsed ?? {}, "templatePatch");
   const templateFinalizers = textsAt(filled, "metadata", "finalizers");
   // Argo CD adds no finalizer for an empty set of parameters.

@@ -10,7 +10,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { matchesLabelSelector } from "../../../model/object/label-index.ts";
-import { type GeneratorCommit, GitGenerators, gitSchema, runSteps } from "./git.ts";
+import { type GeneratorCommit, GitGenerators, gitSchema, readYamlAndPause } from "./git.ts";
 import {
   flatten,
   GeneratorError,
@@ -18,7 +18,6 @@ import {
   mergeDeeply,
   normalizeName,
   type Parameters,
-  readYaml,
   validateOrThrow,
   WholeSetError,
 } from "./parameters.ts";
@@ -207,7 +206,7 @@ export class Generators {
       });
     });
     const path = "list.elementsYaml";
-    const parsed = (await runSteps(this.#repository, readYaml(elementsYaml ?? "", path))) ?? [];
+    const parsed = (await readYamlAndPause(this.#repository, elementsYaml ?? "", path)) ?? [];
     return this.#countAgainstLimit([
       ...inlineElements,
       ...validateOrThrow(mappingListSchema, parsed, path),

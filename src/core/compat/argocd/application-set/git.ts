@@ -8,10 +8,14 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../../manifests/files/source-tree.ts";
-import { finish, Pace, type Steps, weightOf } from "../../../manifests/yaml/steps.ts";
 import { GLOB_LENGTH_MAX, joinWithStars } from "../../../model/base/glob.ts";
 import { once } from "../../../model/base/memoize.ts";
-import { isJsonList, isJsonObject, type JsonObject } from "../../../model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+} from "../../../model/object/json.ts";
 import {
   flatten,
   GeneratorError,
@@ -37,6 +41,8 @@ export const gitSchema = z.object({
 type GitGeneratorSpec = z.output<typeof gitSchema>;
 type PathPatterns = NonNullable<GitGeneratorSpec["directories"]>;
 
+const PATHS_PER_PAUSE = 32;
+
 /** The commit that the Git generators of an ApplicationSet read. */
 export interface GeneratorCommit {
   readonly entries: readonly TreeEntry[];
@@ -45,17 +51,21 @@ export interface GeneratorCommit {
     | ((isWanted: (path: string) => boolean) => Promise<readonly TreeEntry[]>)
     | undefined;
   readonly readText: (entry: TreeEntry) => Promise<string>;
-  /** Runs long work, and lets other work run meanwhile. By default, nothing pauses. */
-  readonly finish?: <Result>(steps: Steps<Result>) => Promise<Result>;
+  /** Awaited between pieces of work, so that other work can run. */
+  readonly pause?: () => Promise<void>;
   /** Whether a generator's repository and revision are those of the commit. */
   readonly matchesSource: (url: string, revision: string) => boolean;
 }
 
-export async function runSteps<Result>(
+/** Reads YAML of limited length, and then lets other work run. */
+export async function readYamlAndPause(
   commit: GeneratorCommit,
-  steps: Steps<Result>,
-): Promise<Result> {
-  return commit.finish?.(steps) ?? finish(steps);
+  text: string,
+  subject: string,
+): Promise<Json> {
+  const value = readYaml(text, subject);
+  await commit.pause?.();
+  return value;
 }
 
 /** Runs Git generators, and records the paths that they depend on. */
@@ -130,13 +140,22 @@ export class GitGenerators {
     }
   }
 
-  /** The paths that the patterns select, in their order. */
+  /** The paths that the patterns select, in their order. Exclusions always win. */
   async #select(
     paths: readonly string[],
     patterns: GitGeneratorSpec["files"],
     compile: CompilePattern,
   ): Promise<ReadonlySet<string>> {
-    return runSteps(this.#commit, selectPaths(paths, patterns ?? [], compile));
+    const included = new Set<string>();
+    const excluded = new Set<string>();
+    for (const { path: pattern, exclude } of patterns ?? []) {
+      const matches = compile(pattern);
+      for (const [index, path] of paths.entries()) {
+        if (index % PATHS_PER_PAUSE === 0) await this.#commit.pause?.();
+        if (matches(path)) (exclude === true ? excluded : included).add(path);
+      }
+    }
+    return new Set(paths.filter((path) => included.has(path) && !excluded.has(path)));
   }
 
   async #readParameterFile(file: TreeEntry): Promise<readonly JsonObject[]> {
@@ -147,7 +166,7 @@ export class GitGenerators {
       );
     }
     const text = await this.#commit.readText(file);
-    const content = (await runSteps(this.#commit, readYaml(text, file.path))) ?? {};
+    const content = (await readYamlAndPause(this.#commit, text, file.path)) ?? {};
     const items = isJsonList(content) ? content : [content];
     if (items.every(isJsonObject)) return items;
     throw new GeneratorError(
@@ -178,26 +197,6 @@ export class GitGenerators {
 }
 
 type CompilePattern = (pattern: string) => (path: string) => boolean;
-
-/** Exclusions always win. */
-function* selectPaths(
-  paths: readonly string[],
-  patterns: PathPatterns,
-  compile: CompilePattern,
-): Steps<ReadonlySet<string>> {
-  const included = new Set<string>();
-  const excluded = new Set<string>();
-  const pace = new Pace();
-  for (const { path: pattern, exclude } of patterns) {
-    const matches = compile(pattern);
-    yield;
-    for (const path of paths) {
-      if (matches(path)) (exclude === true ? excluded : included).add(path);
-      if (pace.advance(weightOf(pattern.length + path.length))) yield;
-    }
-  }
-  return new Set(paths.filter((path) => included.has(path) && !excluded.has(path)));
-}
 
 /** All folders, except hidden ones, which Argo CD skips. */
 function listFolders(entries: readonly TreeEntry[]): readonly string[] {

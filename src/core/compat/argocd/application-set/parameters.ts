@@ -1,6 +1,5 @@
 import type { z } from "zod";
 import { parseShortYaml } from "../../../manifests/yaml/parser.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -66,8 +65,8 @@ export function validateOrThrow<Value>(
 }
 
 /** The first document of a text; `null` if it has none. */
-export function* readYaml(text: string, subject: string): Steps<Json> {
-  const [document] = yield* parseShortYaml(text, 1);
+export function readYaml(text: string, subject: string): Json {
+  const [document] = parseShortYaml(text, 1);
   // Argo CD takes the last value of a repeated key.
   const problem = document?.problems.find(
     ({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined,

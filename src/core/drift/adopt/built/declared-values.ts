@@ -1,7 +1,6 @@
 import { sourcesOf, splitIntoStacks } from "../../../compat/argocd/sources.ts";
-import { parseValuesInSteps } from "../../../manifests/inputs/values/merge.ts";
+import { parseValues } from "../../../manifests/inputs/values/merge.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
 import {
   isJsonEqual,
   isJsonObject,
@@ -34,11 +33,11 @@ export interface InlineValues {
  * @param stack The name of the child stack. It selects the source in an Application with several
  * sources, each of which becomes its own stack.
  */
-export function* findInlineValues(
+export function findInlineValues(
   objects: readonly ParsedManifest[],
   id: ObjectId,
   stack: string,
-): Steps<InlineValues | undefined> {
+): InlineValues | undefined {
   const object = objects.find(
     ({ id: each }) =>
       each.group === id.group &&
@@ -49,8 +48,7 @@ export function* findInlineValues(
   if (object === undefined) return undefined;
   const steps = id.kind === "HelmRelease" ? ["spec", "values"] : locateInApplication(object, stack);
   const renderedValues = valueAt(object.body, ...steps) ?? {};
-  const values =
-    typeof renderedValues === "string" ? yield* parseValuesInSteps(renderedValues) : renderedValues;
+  const values = typeof renderedValues === "string" ? parseValues(renderedValues) : renderedValues;
   return isJsonObject(values) ? { object, steps, values } : undefined;
 }
 
@@ -107,8 +105,7 @@ export function* inlineValuesEdits(
   const { kind, name } = object.id;
   const emptyPatch = { apiVersion: object.apiVersion, kind, metadata: { name } };
   for (const each of documentChanges(inline, change, emptyPatch)) {
-    if (each === undefined) yield;
-    else yield* newPatchEdits(overlay, { kind, name }, withChange(emptyPatch, each));
+    yield* newPatchEdits(overlay, { kind, name }, withChange(emptyPatch, each));
   }
 }
 
@@ -121,12 +118,12 @@ function mayDefine(document: Json, { kind, name }: ObjectId): boolean {
   return textAt(document, "kind") === kind && parts?.every((part) => name.includes(part)) === true;
 }
 
-/** Translates a change of the rendered values into candidate changes of a manifest or patch, and pauses. */
+/** Translates a change of the rendered values into candidate changes of a manifest or patch. */
 function* documentChanges(
   inline: InlineValues,
   change: ValueChange,
   document: Json,
-): Generator<ValueChange | undefined, void, void> {
+): Generator<ValueChange> {
   const { object, steps, values } = inline;
   const listDepth = steps.findIndex((step) => typeof step === "number");
   if (listDepth >= 0 && valueAt(document, ...steps.slice(0, listDepth + 1)) === undefined) {
@@ -134,11 +131,10 @@ function* documentChanges(
   }
   const valuesInFile = valueAt(document, ...steps);
   if (typeof valueAt(object.body, ...steps) === "string") {
-    const yaml =
-      typeof valuesInFile === "string" ? yield* parseSourceText("", valuesInFile) : undefined;
+    const yaml = typeof valuesInFile === "string" ? parseSourceText("", valuesInFile) : undefined;
     const parsedValues = yaml?.documents[0]?.value ?? {};
     const edits = yaml && isJsonEqual(parsedValues, values) ? editSource(yaml, change) : [];
-    for (const edit of edits) yield edit && { kind: "set", steps, value: edit.text };
+    for (const edit of edits) yield { kind: "set", steps, value: edit.text };
     return;
   }
   const hasSecrets = object.rendering?.isSensitive === true;

@@ -1,5 +1,4 @@
 import { folderOf, normalizeFolder } from "../../../manifests/files/source-tree.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -128,8 +127,8 @@ function isReplicaCount({ change, live }: RenderedField): boolean {
   return pointerOf(change.steps) === "/spec/replicas" && typeof live === "number";
 }
 
-/** Candidate changes of a document, with `undefined` as a place to pause. */
-type ChangesOf = (document: Json) => Iterable<ValueChange | undefined>;
+/** Candidate changes of a document. */
+type ChangesOf = (document: Json) => Iterable<ValueChange>;
 
 /** Candidate edits of the overlay's inline patches, patch files and local resources. */
 export function* patchEdits(
@@ -138,11 +137,9 @@ export function* patchEdits(
   changesOf: ChangesOf,
 ): SourceEdits {
   for (const [index, entry] of [...listAt(rootOf(overlay), "patches").entries()].toReversed()) {
-    const inline = yield* parseSourceText(overlay.path, textAt(entry, "patch"));
+    const inline = parseSourceText(overlay.path, textAt(entry, "patch"));
     for (const edit of inline === undefined ? [] : documentEdits(inline, changesOf)) {
-      yield;
-      if (edit === undefined) continue;
-      const value = yield* inlinePatch(edit.text);
+      const value = inlinePatch(edit.text);
       yield* editSource(overlay, { kind: "set", steps: ["patches", index, "patch"], value });
     }
   }
@@ -151,10 +148,7 @@ export function* patchEdits(
 
 function* documentEdits(file: SourceText, changesOf: ChangesOf): SourceEdits {
   for (const [index, { value }] of file.documents.entries()) {
-    for (const change of changesOf(value)) {
-      if (change === undefined) yield;
-      else yield* editSource(file, change, index);
-    }
+    for (const change of changesOf(value)) yield* editSource(file, change, index);
   }
 }
 
@@ -226,7 +220,7 @@ export function mayReferTo({ object }: RenderedField, name: string | undefined):
 
 /** The edit that adds a patch to an overlay. */
 export function* newPatchEdits(overlay: SourceText, target: Json, patch: Json): SourceEdits {
-  const entry = { target, patch: yield* inlinePatch(renderYaml(patch)) };
+  const entry = { target, patch: inlinePatch(renderYaml(patch)) };
   yield* editSource(overlay, appendChange(rootOf(overlay), "patches", entry));
 }
 
@@ -289,8 +283,8 @@ function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonl
  * Prepares YAML for use as an inline patch. kustomize trims the patch, so a trailing comment is
  * added to protect the final line break of a block scalar.
  */
-function* inlinePatch(text: string): Steps<string> {
-  const patch = yield* parseEditableText(text);
+function inlinePatch(text: string): string {
+  const patch = parseEditableText(text);
   const losesLineBreak = endsInLineBreak(patch?.documents.at(-1)?.value) && !/\n#.*\n$/.test(text);
   return losesLineBreak
     ? `${text}# kustomize needs this line to keep the final line break.\n`

@@ -1,6 +1,5 @@
 import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
 import { locateNode } from "../../../manifests/yaml/document.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
 import { isJsonEqual, type Json, type PathSegment } from "../../../model/object/json.ts";
 import { applyOneByOne } from "../file-edits.ts";
 import { type EditableText, parseEditableText } from "../text/document.ts";
@@ -11,8 +10,10 @@ const TEXT_LENGTH_MAX = 1024 * 1024;
 const DEFAULT_STYLE = { indent: 2, dashIndent: 2, quotes: "none", usesBlockScalars: true } as const;
 
 /** An editable input of a build: a kustomization, a patch or a values file. */
-export interface SourceText extends EditableText {
+export interface SourceText {
   readonly path: string;
+  readonly text: string;
+  readonly documents: readonly { readonly value: Json }[];
 }
 
 /**
@@ -32,45 +33,42 @@ export interface SourceEdit {
  * Parses a build input. Returns `undefined` if it is missing, too large, encrypted or not valid
  * YAML.
  */
-export function* parseSourceText(
-  path: string,
-  text: string | undefined,
-): Steps<SourceText | undefined> {
+export function parseSourceText(path: string, text: string | undefined): SourceText | undefined {
   if (text === undefined || text.length > TEXT_LENGTH_MAX || CIPHERTEXT.test(text)) {
     return undefined;
   }
-  const editable = yield* parseEditableText(text);
-  return editable && { ...editable, path };
+  const documents = parseEditableText(text)?.documents.map(({ value }) => ({ value }));
+  return documents && { path, text, documents };
 }
 
-/** Candidate edits, with `undefined` as a place to pause. */
-export type SourceEdits = Generator<SourceEdit | undefined, void, void>;
+export type SourceEdits = Generator<SourceEdit, void, void>;
 
 /**
  * Applies a change to a file. Yields one edit, or none if the text cannot be edited or other
  * values of the document would change too.
  */
-export function* editSource(file: SourceText, change: ValueChange, document = 0): SourceEdits {
+export function* editSource(
+  { path, text }: SourceText,
+  change: ValueChange,
+  document = 0,
+): SourceEdits {
+  const file = parseEditableText(text);
+  if (file === undefined) return;
   const before = file.documents[document]?.value ?? null;
   const expected = withChange(before, change);
   const edited =
     before === null
-      ? yield* appendDocument(file, expected)
-      : yield* applyOneByOne(file, document, splitChange(before, change), { remaining: Infinity });
+      ? appendDocument(file, expected)
+      : applyOneByOne(file, document, splitChange(before, change), { remaining: Infinity });
   if (typeof edited === "object" && isJsonEqual(edited.documents[document]?.value, expected)) {
-    yield { path: file.path, text: edited.text, document, steps: change.steps };
+    yield { path, text: edited.text, document, steps: change.steps };
   }
 }
 
 /** Appends a value to a file that is empty or has only comments, as a values file may. */
-function* appendDocument(
-  { text, style }: EditableText,
-  value: Json,
-): Steps<EditableText | undefined> {
+function appendDocument({ text, style }: EditableText, value: Json): EditableText | undefined {
   const separator = text === "" || text.endsWith("\n") ? "" : "\n";
-  return yield* parseEditableText(
-    text + `${separator}${renderYaml(value)}`.replaceAll("\n", style.eol),
-  );
+  return parseEditableText(text + `${separator}${renderYaml(value)}`.replaceAll("\n", style.eol));
 }
 
 export function renderYaml(value: Json): string {
@@ -80,7 +78,9 @@ export function renderYaml(value: Json): string {
 /** The line of an edit in the file's final text, where later edits may have moved it. */
 export function lineOfEdit(
   { document, steps, line }: SourceEdit,
-  file: EditableText | undefined,
+  text: string | undefined,
 ): number {
-  return line ?? file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
+  if (line !== undefined) return line;
+  const file = text === undefined ? undefined : parseEditableText(text);
+  return file?.lineAt(locateNode(file.documents[document]?.root, steps)) ?? 1;
 }

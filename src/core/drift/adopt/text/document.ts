@@ -1,7 +1,6 @@
 import { isMap, isPair, isSeq, LineCounter, type YAMLMap } from "yaml";
-import { convertYamlInSteps } from "../../../manifests/yaml/conversion.ts";
+import { convertYaml } from "../../../manifests/yaml/conversion.ts";
 import type { YamlDialect } from "../../../manifests/yaml/scalars.ts";
-import type { Steps } from "../../../manifests/yaml/steps.ts";
 import { parseSyntaxTreesWithoutAliasLimit } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
@@ -29,13 +28,13 @@ export interface EditableText {
  * Parses YAML or JSON and keeps the offset of every token.
  * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
-export function* parseEditableText(
+export function parseEditableText(
   text: string,
   dialect: YamlDialect = "kubectl",
-): Steps<EditableText | undefined> {
+): EditableText | undefined {
   const lines = new LineCounter();
   // Aliases need no limit here, because the conversion limits them in each document.
-  const { documents: trees } = yield* parseSyntaxTreesWithoutAliasLimit(text, {
+  const { documents: trees } = parseSyntaxTreesWithoutAliasLimit(text, {
     dialect,
     merge: false,
     resolveKnownTags: false,
@@ -45,10 +44,9 @@ export function* parseEditableText(
   const documents: EditableDocument[] = [];
   for (const { contents: root, errors } of trees) {
     if (errors.length > 0) return undefined;
-    const { value, problems } = yield* convertYamlInSteps(root, Number.POSITIVE_INFINITY, dialect);
+    const { value, problems } = convertYaml(root, Number.POSITIVE_INFINITY, dialect);
     if (problems.length > 0) return undefined;
     documents.push({ root, value });
-    yield;
   }
   const roots = documents.map(({ root }) => root);
   return {

@@ -11,8 +11,7 @@ import {
 } from "../../../model/object/json.ts";
 import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
 import type { YamlDocument } from "../../yaml/document.ts";
-import { listDocumentsInSteps } from "../../yaml/parser.ts";
-import type { Steps } from "../../yaml/steps.ts";
+import { listDocuments } from "../../yaml/parser.ts";
 import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.ts";
 
 /** The text that an entry of `helm.valuesFrom` refers to. */
@@ -36,18 +35,17 @@ type Mapping = Map<string, Node>;
  * The settings with the texts merged into `values`. Errors never quote a text, because it may be
  * secret.
  */
-export function* mergeReferencedValues(
+export function mergeReferencedValues(
   settings: HelmSettings,
   texts: readonly ReferencedText[],
-): Steps<Parsed<HelmSettings>> {
+): Parsed<HelmSettings> {
   const { valuesFrom: _, ...helm } = settings;
   const inlineValues = toMapping(helm.values);
   let result: Mapping = new Map();
   for (const referenced of texts) {
     const { where, text, targetPath, onValue } = referenced;
-    yield;
     if (targetPath === undefined) {
-      const values = yield* parseValuesInSteps(text);
+      const values = parseValues(text);
       if (values === undefined) return invalid(where, "is not valid", "a YAML mapping");
       result = merge(result, toMapping(values, onValue));
       continue;
@@ -90,13 +88,15 @@ export function mergeValues(
  * Parses Helm values from the first YAML document only, as Flux does. Returns `undefined` unless
  * that document is empty or a valid mapping.
  */
-export function* parseValuesInSteps(text: string): Steps<JsonObject | undefined> {
-  const [document] = yield* listDocumentsInSteps(text, 1, "go");
+export function parseValues(text: string): JsonObject | undefined {
+  const [document] = listDocuments(text, 1, "go");
   return valuesOf(document);
 }
 
 /** The values in a document, or `undefined` unless it is empty or a valid mapping. */
-export function valuesOf(document: YamlDocument | undefined): JsonObject | undefined {
+export function valuesOf(
+  document: Pick<YamlDocument, "value" | "problems"> | undefined,
+): JsonObject | undefined {
   const isValid = (document?.problems ?? []).every(
     ({ isHarmless, repeatedKey }) => isHarmless === true || repeatedKey !== undefined,
   );

@@ -12,9 +12,8 @@ import {
 } from "../../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
 import type { SecretField } from "../../manifest.ts";
-import { listDocumentsInSteps } from "../../yaml/parser.ts";
+import { listDocuments } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
-import { Pace, type Steps, weightOf } from "../../yaml/steps.ts";
 import { type Expansion, expand, type VariableLookup, withoutExpressions } from "./expansion.ts";
 import { isStringField } from "./string-fields.ts";
 import {
@@ -63,18 +62,17 @@ const QUOTED_TEMPLATE: Readonly<Record<Profile["substitution"], RegExp>> = {
 };
 
 /** Substitutes variables in an object's keys and strings. A value affects only its own field. */
-export function* substitute(
+export function substitute(
   object: JsonObject,
   variables: Variables,
   profile: Profile = PROFILES.Lockstep,
-): Steps<Substitution> {
+): Substitution {
   const isExact = profile.substitution === "as-flux";
   const errors: Substitution["errors"][number][] = [];
   const unintendedChanges: UnintendedChange[] = [];
   const flags = { isChanged: false, usesSecret: false };
   const secretFields: SecretField[] = [];
   const placeholderFields: Path[] = [];
-  const pace = new Pace();
   function lookup(
     name: string,
     hasDefault: boolean,
@@ -110,12 +108,11 @@ export function* substitute(
     flags.isChanged ||= expansion.text !== template;
     return expansion.text;
   }
-  function* onString(value: string, path: Path): Steps<Json> {
+  function onString(value: string, path: Path): Json {
     const text = expandString(value, path);
-    if (pace.advance(weightOf(text.length))) yield;
     if (text === value || QUOTED_TEMPLATE[profile.substitution].test(value)) return text;
     const scalarText = isExact ? withoutSpaceAndComment(text) : text;
-    const parsedValue = yield* parseSubstitutedValue(scalarText, isStringField(object, path));
+    const parsedValue = parseSubstitutedValue(scalarText, isStringField(object, path));
     // If the field holds a secret, its parsed form is secret too.
     if (parsedValue !== text && secretFields.at(-1)?.path === path) {
       secretFields.push({ path, secrets: textsOf(parsedValue) });
@@ -128,7 +125,7 @@ export function* substitute(
   }
   const value = isOptedOut(object)
     ? object
-    : yield* mapObject(object, [], { onKey: expandString, onString, pace });
+    : mapObject(object, [], { onKey: expandString, onString });
   return {
     value,
     ...flags,
@@ -141,28 +138,23 @@ export function* substitute(
 
 interface StringMapper {
   readonly onKey: (key: string, path: Path) => string;
-  readonly onString: (value: string, path: Path) => Steps<Json>;
-  readonly pace: Pace;
+  readonly onString: (value: string, path: Path) => Json;
 }
 
-function* mapObject(value: JsonObject, path: Path, mapper: StringMapper): Steps<JsonObject> {
-  const entries: (readonly [string, Json])[] = [];
-  for (const [key, member] of Object.entries(value)) {
-    const name = mapper.onKey(key, [...path, key]);
-    if (mapper.pace.advance(weightOf(name.length))) yield;
-    entries.push([name, yield* mapValue(member, [...path, key], mapper)]);
-  }
-  return Object.fromEntries(entries);
+function mapObject(value: JsonObject, path: Path, mapper: StringMapper): JsonObject {
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [
+      mapper.onKey(key, [...path, key]),
+      mapValue(member, [...path, key], mapper),
+    ]),
+  );
 }
 
-function* mapValue(value: Json, path: Path, mapper: StringMapper): Steps<Json> {
-  if (typeof value === "string") return yield* mapper.onString(value, path);
-  if (isJsonObject(value)) return yield* mapObject(value, path, mapper);
+function mapValue(value: Json, path: Path, mapper: StringMapper): Json {
+  if (typeof value === "string") return mapper.onString(value, path);
+  if (isJsonObject(value)) return mapObject(value, path, mapper);
   if (!isJsonList(value)) return value;
-  const items: Json[] = [];
-  for (const item of value) items.push(yield* mapValue(item, [...path, items.length], mapper));
-  // A copy has no spare capacity.
-  return items.slice();
+  return value.map((item, index) => mapValue(item, [...path, index], mapper));
 }
 
 function isOptedOut(object: JsonObject): boolean {
@@ -204,10 +196,10 @@ export function findSubstituted(original: Json | undefined, substituted: Json): 
  * Parses a substituted value as YAML, because Flux substitutes in YAML text. The result may have
  * any type, unless it is for a string field.
  */
-function* parseSubstitutedValue(text: string, isForStringField: boolean): Steps<Json> {
-  if (/^(["']).*\1$/.test(text)) return yield* readYaml(text);
+function parseSubstitutedValue(text: string, isForStringField: boolean): Json {
+  if (/^(["']).*\1$/.test(text)) return readYaml(text);
   if (isForStringField) return text;
-  if (/^(?:\[.*\]|\{.*\})$/.test(text)) return yield* readYaml(text);
+  if (/^(?:\[.*\]|\{.*\})$/.test(text)) return readYaml(text);
   const scalar = parseScalar(text);
   if (scalar.kind === "null") return null;
   return "value" in scalar ? scalar.value : text;
@@ -219,9 +211,8 @@ function withoutSpaceAndComment(text: string): string {
   return /^["'[{]/.test(trimmed) ? trimmed : trimmed.replace(/(?:^|\s)#.*/s, "").trimEnd();
 }
 
-function* readYaml(text: string): Steps<Json> {
-  const [document] = yield* listDocumentsInSteps(text, 1);
-  yield;
+function readYaml(text: string): Json {
+  const [document] = listDocuments(text, 1);
   return document === undefined || document.problems.length > 0 ? text : document.value;
 }
 

@@ -3,7 +3,6 @@ import { generateApplications } from "../../../../../src/core/compat/argocd/appl
 import type { GeneratorCommit } from "../../../../../src/core/compat/argocd/application-set/git.ts";
 import type { ClusterMetadata } from "../../../../../src/core/config/surroundings/cluster.ts";
 import { identifyCluster } from "../../../../../src/core/config/surroundings/cluster.ts";
-import { finish, type Steps } from "../../../../../src/core/manifests/yaml/steps.ts";
 import { type JsonObject, textAt, valueAt } from "../../../../../src/core/model/object/json.ts";
 import {
   folders,
@@ -310,8 +309,8 @@ describe("the template", () => {
 
 test("reads files of parameters, elementsYaml and templatePatch as work that can pause", async () => {
   const results: unknown[] = [];
-  async function record<Result>(steps: Steps<Result>): Promise<Result> {
-    const result = finish(steps);
+  async function record<Result>(steps: Result): Promise<Result> {
+    const result = steps;
     results.push(result);
     return result;
   }

@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 
 const FILE = "shop/all.yaml";
 const MANIFEST_HEADER = "apiVersion: example.dev/v1\nkind: Gadget\n";
@@ -20,7 +19,7 @@ test("adopts a hundred values in one large file as a single batch", () => {
     desired: "value 7",
     live: "new",
   }));
-  const plan = finish(planAdoption({ manifests, files: new Map([[FILE, text]]), drifts }));
+  const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.unadopted).toEqual([]);
   const textsBetweenEdits = (plan.files.get(FILE) ?? "").split('k7: "new"\n');
   expect(textsBetweenEdits).toHaveLength(101);

@@ -3,10 +3,9 @@ import { editByDocument } from "../../../../../src/core/drift/adopt/document-edi
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import { parseEditableText } from "../../../../../src/core/drift/adopt/text/document.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { adopt, FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
-import { countPauses } from "../../../../support/manifests/steps.ts";
+import { countPauses } from "../../../../support/manifests/slow-list.ts";
 
 /**
  * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
@@ -43,7 +42,7 @@ function editFile(
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = finish(editByDocument(FILE, { text, manifests }, { edits, budget }));
+  const edited = editByDocument(FILE, { text, manifests }, { edits, budget });
   const editedCount = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
   return { ...edited, parsedChars: budgetMax - budget.remaining, editedCount };
 }
@@ -122,9 +121,9 @@ test("charges every file to the shared parse budget", () => {
   const drifts = [{ id, class: "changed", path: "/a", desired: "old", live: "new" }] as const;
   const request = { manifests: [manifest], files: new Map([[FILE, text]]), drifts };
   const budget = { remaining: 10 * text.length };
-  expect(finish(planAdoption({ ...request, budget })).edited).toHaveLength(1);
+  expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
   expect(budget.remaining).toBeLessThan(10 * text.length);
-  const planWithoutBudget = finish(planAdoption({ ...request, budget: { remaining: 0 } }));
+  const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
   expect(planWithoutBudget.unadopted.map(({ reason }) => reason)).toEqual(["too-large"]);
 });
 

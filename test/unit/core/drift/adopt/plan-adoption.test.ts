@@ -2,7 +2,6 @@ import { describe, expect, test } from "vitest";
 import { PROFILES } from "../../../../../src/core/catalogue/profiles/profiles.ts";
 import type { AdoptableDrift } from "../../../../../src/core/drift/adopt/adoption.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import {
   adopt,
@@ -61,14 +60,12 @@ test.each<readonly [string, Change, string]>([
   const [path, live, desired] = change;
   const manifests = manifestsOf(MANIFEST_HEADER);
   const driftClass = live === undefined ? "removed" : "changed";
-  const { files } = finish(
-    planAdoption({
-      manifests,
-      files: new Map([[FILE, MANIFEST_HEADER + body]]),
-      drifts: manifests.map(({ id }) => ({ id, class: driftClass, path, live, desired })),
-      profile: PROFILES.Kustomization,
-    }),
-  );
+  const { files } = planAdoption({
+    manifests,
+    files: new Map([[FILE, MANIFEST_HEADER + body]]),
+    drifts: manifests.map(({ id }) => ({ id, class: driftClass, path, live, desired })),
+    profile: PROFILES.Kustomization,
+  });
   expect(files.get(FILE)).toBe(MANIFEST_HEADER + expected);
 });
 
@@ -178,7 +175,7 @@ describe("a path that the file lacks", () => {
     ],
   ])("%s has the outcome %s", (_, outcome, drift) => {
     const files = new Map([[FILE, text]]);
-    const plan = finish(planAdoption({ manifests, files, drifts: [{ id, ...drift }] }));
+    const plan = planAdoption({ manifests, files, drifts: [{ id, ...drift }] });
     expect(plan.unadopted[0]?.reason ?? "edited").toBe(outcome);
     expect(plan.files.has(FILE)).toBe(outcome === "edited");
   });
@@ -246,13 +243,11 @@ test("an item of a List and the second of several documents are found", () => {
     desired: 1,
     live: 2,
   };
-  const plan = finish(
-    planAdoption({
-      manifests: [second],
-      files: new Map([[FILE, text]]),
-      drifts: [drift],
-    }),
-  );
+  const plan = planAdoption({
+    manifests: [second],
+    files: new Map([[FILE, text]]),
+    drifts: [drift],
+  });
   expect(plan.files.get(FILE)).toBe(`${first}${MANIFEST_HEADER}m: 2\n`);
   expect(plan.edited).toEqual([{ drift, file: FILE, line: 10 }]);
 });
@@ -291,13 +286,11 @@ describe("drifts that cannot be adopted", () => {
   ])("the reason is %s for %j", (reason, { file = FILE, ...change }) => {
     if (manifest === undefined) throw new Error("the text has no manifest");
     const requestedDrift: AdoptableDrift = { ...drift, ...change };
-    const plan = finish(
-      planAdoption({
-        manifests: [{ ...manifest, location: { file, line: 1, column: 1 } }],
-        files: new Map([[FILE, text]]),
-        drifts: [requestedDrift],
-      }),
-    );
+    const plan = planAdoption({
+      manifests: [{ ...manifest, location: { file, line: 1, column: 1 } }],
+      files: new Map([[FILE, text]]),
+      drifts: [requestedDrift],
+    });
     expect(plan.unadopted.map((each) => each.reason)).toEqual([reason]);
     expect(plan.files.size).toBe(0);
   });

@@ -3,17 +3,14 @@ import {
   mergeReferencedValues,
   type ReferencedText,
 } from "../../../../../src/core/manifests/inputs/values/merge.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { countPauses, slowList } from "../../../../support/manifests/steps.ts";
+import { countPauses, slowList } from "../../../../support/manifests/slow-list.ts";
 
 function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "where">[]) {
   const helm = { releaseName: "db", valuesFiles: [], values };
-  return finish(
-    mergeReferencedValues(
-      helm,
-      texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
-    ),
+  return mergeReferencedValues(
+    helm,
+    texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
   );
 }
 

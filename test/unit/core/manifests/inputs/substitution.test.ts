@@ -7,9 +7,8 @@ import {
   substitute,
 } from "../../../../../src/core/manifests/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import { type Json, type JsonObject, valueAt } from "../../../../../src/core/model/object/json.ts";
-import { countPauses, slowList } from "../../../../support/manifests/steps.ts";
+import { countPauses, slowList } from "../../../../support/manifests/slow-list.ts";
 
 const VARIABLES = {
   values: {
@@ -45,7 +44,7 @@ test.each([
   ["${LIST}", ["a", "b"]],
   ['{"n": ${N}}', '{"n": 3}'],
 ])("%s becomes %j", (template, field) => {
-  expect(finish(substitute({ spec: { field: template } }, VARIABLES))).toEqual({
+  expect(substitute({ spec: { field: template } }, VARIABLES)).toEqual({
     value: { spec: { field } },
     isChanged: true,
     usesSecret: false,
@@ -63,7 +62,7 @@ test.each([
   [`${"${A:=".repeat(50)}${"}".repeat(50)}`, "nested more than 16"],
 ])("%s is rejected", (field, message) => {
   expect(
-    finish(substitute({ field }, VARIABLES))
+    substitute({ field }, VARIABLES)
       .errors.map(({ what }) => what)
       .join(),
   ).toContain(message);
@@ -106,7 +105,7 @@ test.each([
   ["example.org/v1 Release", "spec.values.nodeSelector.max", 3],
   ["argoproj.io/v1alpha1 Application", "spec.source.helm.valuesObject.annotations.max", 3],
 ])("in %s, a variable with the value 3 at %s becomes %j", (type, path, expected) => {
-  expect(finish(substitute(objectWith(type, path, "${N}"), VARIABLES)).value).toEqual(
+  expect(substitute(objectWith(type, path, "${N}"), VARIABLES).value).toEqual(
     objectWith(type, path, expected),
   );
 });
@@ -116,7 +115,7 @@ test("a variable can fill a whole map of strings", () => {
     metadata: { labels: "${MAP}" },
     spec: { selector: { matchLabels: "${MAP}" } },
   };
-  const { value } = finish(substitute(template, { values: { MAP: "{a: b}" }, secretNames: [] }));
+  const { value } = substitute(template, { values: { MAP: "{a: b}" }, secretNames: [] });
   expect(value).toEqual({
     metadata: { labels: { a: "b" } },
     spec: { selector: { matchLabels: { a: "b" } } },
@@ -125,7 +124,7 @@ test("a variable can fill a whole map of strings", () => {
 
 test("a ConfigMap inside chart values keeps its strings", () => {
   const extra = objectWith("v1 ConfigMap", "data.port", "${N}");
-  const { value } = finish(substitute({ spec: { values: { extra: [extra] } } }, VARIABLES));
+  const { value } = substitute({ spec: { values: { extra: [extra] } } }, VARIABLES);
   expect(valueAt(value, "spec", "values", "extra", 0, "data", "port")).toBe("3");
 });
 
@@ -152,7 +151,7 @@ test.each([
       secretNames: [],
       multilineNames: ["PEM"],
     };
-    const texts = finish(substitute(objectWith(type, path, template), variables)).warnings.map(
+    const texts = substitute(objectWith(type, path, template), variables).warnings.map(
       ({ what }) => what,
     );
     expect(texts).toEqual(
@@ -170,7 +169,7 @@ test.each([
   ["$${A:-$$b}", "${A:-$b}", 1],
 ])("under a Kustomization, %j becomes %j with %i warnings about $$", (template, text, count) => {
   const object = objectWith("v1 ConfigMap", "data.text", template);
-  const { value, warnings } = finish(substitute(object, VARIABLES, PROFILES.Kustomization));
+  const { value, warnings } = substitute(object, VARIABLES, PROFILES.Kustomization);
   expect([valueAt(value, "data", "text"), warnings.length]).toEqual([text, count]);
 });
 
@@ -179,7 +178,7 @@ test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field
     metadata: { [field]: { "kustomize.toolkit.fluxcd.io/substitute": "disabled" } },
     a: "${UNSET}",
   };
-  expect(finish(substitute(object, VARIABLES))).toMatchObject({ value: object, errors: [] });
+  expect(substitute(object, VARIABLES)).toMatchObject({ value: object, errors: [] });
 });
 
 const SECRET_FILE = {
@@ -260,7 +259,7 @@ test.each([
   ["${HOST/a}", "error", "error"],
 ])("%j becomes %j as in Flux, and %j in a plain stack", (field, ...expected) => {
   const results = [PROFILES.Kustomization, PROFILES.Lockstep].map((profile) => {
-    const { value, errors } = finish(substitute({ field }, FLUX_VARIABLES, profile));
+    const { value, errors } = substitute({ field }, FLUX_VARIABLES, profile);
     return errors.length > 0 ? "error" : value["field"];
   });
   expect(results).toEqual(expected);
@@ -268,20 +267,20 @@ test.each([
 
 test("a pattern with many stars does not backtrack", () => {
   const variables = { values: { A: "a".repeat(100_000) }, secretNames: [] };
-  const { value } = finish(substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables));
+  const { value } = substitute({ field: `\${A##${"*a".repeat(400)}b}` }, variables);
   expect(value["field"]).toHaveLength(100_000);
 });
 
 test("a value that loses its end as a comment gets a warning, and a trimmed one does not", () => {
   const object = { note: "${NOTE}", padded: "${PADDED}" };
-  expect(finish(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization)).warnings).toEqual([
+  expect(substitute(object, FLUX_VARIABLES, PROFILES.Kustomization).warnings).toEqual([
     { path: ["note"], what: expect.stringContaining("in note, as a YAML comment") },
   ]);
 });
 
 test("with children.allowUnsetVariables, an unset variable is empty, with a warning", () => {
   const profile = profileOf({ children: { allowUnsetVariables: true } });
-  const result = finish(substitute({ data: { a: "x${UNSET}${UNSET:=y}" } }, VARIABLES, profile));
+  const result = substitute({ data: { a: "x${UNSET}${UNSET:=y}" } }, VARIABLES, profile);
   expect(result).toMatchObject({
     value: { data: { a: "xy" } },
     errors: [],

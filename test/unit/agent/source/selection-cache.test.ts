@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
-import { selectFiles } from "../../../../src/core/manifests/files/selection.ts";
-import { SelectionCache } from "../../../../src/core/manifests/files/selection-cache.ts";
+import { selectFromTexts } from "../../../../src/core/manifests/files/argocd-directory.ts";
+import { SelectionCache } from "../../../../src/agent/source/render/selection-cache.ts";
 import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
-import { finish } from "../../../../src/core/manifests/yaml/steps.ts";
 
 /** By path: the kind, and the text, which is also the object id. */
 type Tree = Readonly<Record<string, readonly [TreeEntry["kind"], string]>>;
@@ -16,16 +15,12 @@ const TREE: Tree = {
   "main.cue": ["file", ""],
 };
 
-function inputsOf(tree: Tree, settings = {}): Parameters<typeof selectFiles> {
+function inputsOf(tree: Tree, settings = {}): Parameters<typeof selectFromTexts> {
   return [
     Object.entries(tree).map(([path, [kind, oid]]) => ({ path, kind, oid })),
-    {
-      markers: ["Chart.yaml"],
-      path: ".",
-      reportsPath: ".",
-      textOf: (path) => tree[path][1],
-      ...settings,
-    },
+    new Map(Object.entries(tree).map(([path, [, text]]) => [path, text])),
+    { markers: ["Chart.yaml"], path: ".", reportsPath: ".", ...settings },
+    undefined,
   ];
 }
 
@@ -39,12 +34,12 @@ test.each<[string, Tree, object, boolean]>([
   ["the kind of an entry", { "3.yaml": ["submodule", ""] }, {}, false],
   ["the list of files", { "new.yaml": ["file", ""] }, {}, false],
   ["the children's paths", {}, { childPaths: new Set(["3.yaml"]) }, false],
-])("after a change of %s, the selection equals a new one", (_, edit, settings, isReused) => {
+])("after a change of %s, the selection equals a new one", async (_, edit, settings, isReused) => {
   const cache = new SelectionCache();
-  const before = finish(cache.select(...inputsOf(TREE)));
+  const before = await cache.select(...inputsOf(TREE));
   const inputs = inputsOf({ ...TREE, ...edit }, settings);
-  const after = finish(cache.select(...inputs));
-  expect(after).toEqual(finish(selectFiles(...inputs)));
+  const after = await cache.select(...inputs);
+  expect(after).toEqual(selectFromTexts(...inputs));
   expect(after).not.toEqual(before);
   expect(after.plain.includes(before.plain[1])).toBe(isReused);
 });

@@ -65,8 +65,8 @@ function pathsIn(value: Json, path: readonly PathSegment[] = []): (readonly Path
   return [path, ...membersOf(value).flatMap(([step, member]) => pathsIn(member, [...path, step]))];
 }
 
-function summarize(documents: Iterable<YamlDocument | undefined>): unknown {
-  const all = [...documents].filter((each) => each !== undefined);
+function summarize(documents: Iterable<YamlDocument>): unknown {
+  const all = [...documents];
   // The full parser may attach a syntax error to the document before it. Either way the file is rejected.
   if (all.some(({ isBroken }) => isBroken)) return "syntax error";
   return all.map(({ value, positionOf, ...rest }) => ({

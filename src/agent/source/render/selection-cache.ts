@@ -1,16 +1,21 @@
 import { dequal } from "dequal";
-import type { Steps } from "../yaml/steps.ts";
+import {
+  type DirectorySettings,
+  selectFromTexts,
+} from "../../../core/manifests/files/argocd-directory.ts";
 import {
   type FileSelection,
   isTextNeeded,
   type SelectedFile,
   type SelectOptions,
-  selectFiles,
-} from "./selection.ts";
-import type { TreeEntry } from "./source-tree.ts";
+} from "../../../core/manifests/files/selection.ts";
+import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
+import { lengthOf, lengthOfMatching, offload } from "../../../workers/pool.ts";
 
 /** A smaller selection is not worth the memory. */
 const ENTRIES_MIN = 100;
+
+type Settings = Omit<SelectOptions, "filter" | "textOf">;
 
 interface Selected {
   readonly entries: readonly TreeEntry[];
@@ -22,28 +27,35 @@ interface Selected {
 export class SelectionCache {
   #last: Selected | undefined;
 
-  /** Equals `selectFiles`. */
-  *select(entries: readonly TreeEntry[], options: SelectOptions): Steps<FileSelection> {
-    if (entries.length < ENTRIES_MIN || options.filter !== undefined) {
-      return yield* selectFiles(entries, options);
+  /** Equals `selectFromTexts`. */
+  async select(
+    entries: readonly TreeEntry[],
+    texts: ReadonlyMap<string, string>,
+    options: Settings,
+    directory?: DirectorySettings,
+  ): Promise<FileSelection> {
+    const { markers, path, reportsPath, conventions, childPaths, submoduleRefusals } = options;
+    // The type makes a new option a compile error.
+    const settings = {
+      markers,
+      path,
+      reportsPath,
+      conventions,
+      childPaths,
+      submoduleRefusals,
+    } satisfies Record<keyof Settings, unknown>;
+    async function selectAnew(): Promise<FileSelection> {
+      const patterns = [directory?.include ?? "", directory?.exclude ?? ""];
+      const length = lengthOf(texts.values()) + lengthOfMatching(patterns, entries.length);
+      return offload(length, selectFromTexts, entries, texts, settings, directory);
     }
-    const settings = settingsOf(options);
+    if (entries.length < ENTRIES_MIN || directory !== undefined) return selectAnew();
     const last = dequal(this.#last?.settings, settings) ? this.#last : undefined;
     const edited = last && findEdited(last.entries, entries);
-    const selection = edited
-      ? withEdited(last.selection, edited)
-      : yield* selectFiles(entries, options);
+    const selection = edited ? withEdited(last.selection, edited) : await selectAnew();
     this.#last = { entries, settings, selection };
     return selection;
   }
-}
-
-/** The type makes a new option a compile error. `submoduleRefusals` has no effect without submodules. */
-function settingsOf(
-  options: SelectOptions,
-): Record<Exclude<keyof SelectOptions, "filter" | "textOf" | "submoduleRefusals">, unknown> {
-  const { markers, path, reportsPath, conventions, childPaths } = options;
-  return { markers, path, reportsPath, conventions, childPaths };
 }
 
 /** The edited files by path, or `undefined` if anything else may have changed. */
