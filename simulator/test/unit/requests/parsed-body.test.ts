@@ -31,7 +31,7 @@ const REPEATS: readonly (readonly [string, (count: number) => string])[] = [
 ];
 
 test.each(REPEATS)("%s count towards the YAML token limit", (_, build) => {
-  const [document] = parseYaml(build(1_000), 1_000);
+  const [document] = parseYaml(build(1_000), { lexemesMax: 1_000 });
   expect(document?.problems).toMatchObject([{ what: "the document is too long" }]);
 });
 

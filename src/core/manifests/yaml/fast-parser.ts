@@ -35,9 +35,9 @@ const KEY_LENGTH_MAX = 512;
 const LEXEMES_PER_ENTRY = 8;
 const LEXEMES_PER_LINE = 4;
 
-/** Control characters, line breaks other than line feed, byte order marks, and `...`. */
+/** Control characters, line breaks other than line feed, byte order marks, directives, `...` and an indented `---`. */
 // oxlint-disable-next-line no-control-regex -- these are the characters to find
-const UNUSUAL_TEXT = /[\0-\b\v-\u001F\u007F-\u009F\u2028\u2029\uFEFF]|^(?:%|\.\.\.)/m;
+const UNUSUAL_TEXT = /[\0-\b\v-\u001F\u007F-\u009F\u2028\u2029\uFEFF]|^(?:%|\.\.\.)|(?<![^]) +---/m;
 
 /** Thrown for a document that only the full parser can read, or report. */
 const UNUSUAL = new Error("the document needs the full parser");

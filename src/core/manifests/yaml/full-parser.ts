@@ -79,7 +79,14 @@ export function* parseFullYaml(
   const isJson = isJsonStream(text);
   // Dropping a byte order mark moves the parser's offsets.
   const stopsEarly = options.stopsEarly === true && !isJson && !text.includes("\uFEFF");
-  const context = { ...DEFAULTS, count: { total: 0 }, ...options, stopsEarly, text, lines: new LineCounter() };
+  const context = {
+    ...DEFAULTS,
+    count: { total: 0 },
+    ...options,
+    stopsEarly,
+    text,
+    lines: new LineCounter(),
+  };
   const composer = new DialectComposer(text, context.dialect);
   let documentCount = 0;
   function* read(documents: Iterable<Document.Parsed>): Generator<YamlDocument> {
@@ -110,7 +117,9 @@ export function* parseFullYaml(
     yield brokenDocument(...syntaxProblems(errors, context));
   }
   const isStopped = stopsEarly && isBeforeMarker(text, parser);
-  return isStopped ? { length: parser.offset, lineCount: context.lines.lineStarts.length - 1 } : undefined;
+  return isStopped
+    ? { length: parser.offset, lineCount: context.lines.lineStarts.length - 1 }
+    : undefined;
 }
 
 /**
@@ -127,7 +136,8 @@ function* tokensOf(
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
   for (const lexeme of lexAsKubectl(normalizeLineBreaks(text))) {
     // A directive, or the start of the text, has no open value.
-    if (stopsEarly && lexeme === "---" && parser.stack.length > 1 && isBeforeMarker(text, parser)) break;
+    if (stopsEarly && lexeme === "---" && parser.stack.length > 1 && isBeforeMarker(text, parser))
+      break;
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);

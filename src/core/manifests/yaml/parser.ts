@@ -28,9 +28,9 @@ export function* parseYaml(text: string, options: ParseOptions = {}): Generator<
   const { dialect = "kubectl", lexemesMax = Infinity } = options;
   // Only the full parser counts lexemes.
   if (lexemesMax < Infinity) {
- yield* parseFullYaml(text, options);
- return;
-}
+    yield* parseFullYaml(text, options);
+    return;
+  }
   const nextMarker = /\n--- *(?=\n|$)/g;
   let fullParses = 0;
   let linesBefore = 0;
@@ -42,9 +42,10 @@ export function* parseYaml(text: string, options: ParseOptions = {}): Generator<
     if (fast === undefined) fullParses += 1;
     // Only the full parser can tell where an unusual document ends, so it gets the rest.
     const stopsEarly = fullParses < FULL_PARSES_MAX;
-    const read = fast === undefined
-      ? yield* parseFullYaml(text.slice(start), { ...options, linesBefore, stopsEarly })
-      : { length: end - start, lineCount: fast.lineCount };
+    const read =
+      fast === undefined
+        ? yield* parseFullYaml(text.slice(start), { ...options, linesBefore, stopsEarly })
+        : { length: end - start, lineCount: fast.lineCount };
     if (read === undefined) return;
     linesBefore += read.lineCount;
     start += read.length;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { selectFromTexts } from "../../../../src/core/manifests/files/argocd-directory.ts";
 import { SelectionCache } from "../../../../src/agent/source/render/selection-cache.ts";
+import { selectFromTexts } from "../../../../src/core/manifests/files/argocd-directory.ts";
 import type { TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
 
 /** By path: the kind, and the text, which is also the object id. */

@@ -1,9 +1,9 @@
-import { parseFullYaml } from "../../../../src/core/manifests/yaml/full-parser.ts";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { parseOrdinaryYaml } from "../../../../src/core/manifests/yaml/fast-parser.ts";
+import { parseFullYaml } from "../../../../src/core/manifests/yaml/full-parser.ts";
 import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
 
 const HEAD = "apiVersion: v1\nkind: Thing\nmetadata:\n  name: a\n";
@@ -31,6 +31,7 @@ describe("the fast parser", () => {
 
 it.each([
   ["a key on the line of a list item", 'a:\n- "b" c: d\n'],
+  ["an indented marker", "  ---\na: b\n"],
   ["a tab as indentation", "a: b\n\t\n c\n"],
 ])("%s is an error, although js-yaml accepts it", (_, text) => {
   expect(parseYaml(text).next().value?.isBroken).toBe(true);

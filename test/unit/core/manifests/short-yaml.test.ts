@@ -12,9 +12,9 @@ function listOf(count: number): string {
 describe("a short parse", () => {
   it("gives values for up to 30,000 tokens", () => {
     expect(parseShortYaml(listOf(9_900))).toMatchObject([{ problems: [] }]);
-    expect(
-      parseShortYaml(listOf(10_100)).flatMap(({ problems }) => problems),
-    ).toMatchObject([{ expected: "at most 30000 YAML tokens" }]);
+    expect(parseShortYaml(listOf(10_100)).flatMap(({ problems }) => problems)).toMatchObject([
+      { expected: "at most 30000 YAML tokens" },
+    ]);
   });
 
   it("counts the tokens of all documents together", () => {

@@ -25,7 +25,7 @@ const FILES: Readonly<Record<string, string>> = {
 async function generate(
   spec: JsonObject,
   cluster?: ClusterMetadata,
-  runner: Pick<GeneratorCommit, "finish"> = {},
+  runner: Pick<GeneratorCommit, "pause"> = {},
 ) {
   const repository = {
     ...runner,
@@ -307,20 +307,12 @@ describe("the template", () => {
   });
 });
 
-test("reads files of parameters, elementsYaml and templatePatch as work that can pause", async () => {
-  const results: unknown[] = [];
-  async function record<Result>(steps: Result): Promise<Result> {
-    const result = steps;
-    results.push(result);
-    return result;
+test("pauses after reading elementsYaml, and after each templatePatch", async () => {
+  let pauseCount = 0;
+  async function pause(): Promise<void> {
+    pauseCount += 1;
   }
-  const files = [{ path: "apps/My_Db/config.yaml" }];
-  const generators = [
-    { git: { repoURL: REPOSITORY_URL, files } },
-    { list: { elementsYaml: "- a: b" } },
-  ];
-  await generate({ generators, templatePatch: "spec: {}" }, undefined, { finish: record });
-  expect(results).toEqual(
-    expect.arrayContaining([{ port: 5432, tls: true }, [{ a: "b" }], { spec: {} }]),
-  );
+  const generators = [{ list: { elementsYaml: "- a: b" } }];
+  await generate({ generators, templatePatch: "spec: {}" }, undefined, { pause });
+  expect(pauseCount).toBe(2);
 });

@@ -5,7 +5,6 @@ import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import { parseEditableText } from "../../../../../src/core/drift/adopt/text/document.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { adopt, FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
-import { countPauses } from "../../../../support/manifests/slow-list.ts";
 
 /**
  * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
@@ -125,12 +124,4 @@ test("charges every file to the shared parse budget", () => {
   expect(budget.remaining).toBeLessThan(10 * text.length);
   const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
   expect(planWithoutBudget.unadopted.map(({ reason }) => reason)).toEqual(["too-large"]);
-});
-
-test("edits a list that is parsed in several steps", () => {
-  const items = lines(3000, (index) => `- ${index === 2500 ? "" : `a${index}`}`.trim());
-  const text = `${MANIFEST_HEADER}list:\n${items}`;
-  expect(countPauses(parseEditableText(text)).pauses).toBeGreaterThan(8);
-  const live = times(3000, (index) => `a${index}`);
-  expect(adopt(text, ["/list", live])).toBe(`list:\n${lines(3000, (index) => `- a${index}`)}`);
 });

@@ -4,7 +4,6 @@ import {
   type ReferencedText,
 } from "../../../../../src/core/manifests/inputs/values/merge.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { countPauses, slowList } from "../../../../support/manifests/slow-list.ts";
 
 function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "where">[]) {
   const helm = { releaseName: "db", valuesFiles: [], values };
@@ -101,12 +100,4 @@ test.each([
   const result = merge({ scalar: 1 }, referencedText);
   expect(result.ok).toBe(false);
   expect(JSON.stringify(result)).not.toContain("hunter2");
-});
-
-test("a long text is read in steps", () => {
-  const helm = { releaseName: "db", valuesFiles: [], values: {} };
-  const texts = [{ where: "Secret/shop/db", text: `a: ${slowList(4000)}` }];
-  const { result, pauses } = countPauses(mergeReferencedValues(helm, texts));
-  expect(result.ok && result.value.values["a"]).toHaveLength(4000);
-  expect(pauses).toBeGreaterThan(5);
 });

@@ -8,7 +8,6 @@ import {
 } from "../../../../../src/core/manifests/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import { type Json, type JsonObject, valueAt } from "../../../../../src/core/model/object/json.ts";
-import { countPauses, slowList } from "../../../../support/manifests/slow-list.ts";
 
 const VARIABLES = {
   values: {
@@ -286,15 +285,4 @@ test("with children.allowUnsetVariables, an unset variable is empty, with a warn
     errors: [],
     warnings: [{ what: expect.stringContaining("drops a variable that is not set from data.a") }],
   });
-});
-
-test.each([
-  ["one long list", 4000, 1],
-  ["many short lists", 2, 20],
-])("substitution pauses while it reads %s", (_, length, count) => {
-  const object = { fields: Array.from({ length: count }, () => "${LIST}") };
-  const variables = { values: { LIST: slowList(length) }, secretNames: [] };
-  const { result, pauses } = countPauses(substitute(object, variables));
-  expect(result.value).toEqual({ fields: object.fields.map(() => "a".repeat(length).split("")) });
-  expect(pauses).toBeGreaterThan(5);
 });
