@@ -121,15 +121,19 @@ async function formatInSteps(registry: Registry): Promise<string> {
 }
 
 /**
- * The interval at which prom-client samples event loop lag. Its default of 10 ms takes half of an
+ * The interval at which the client samples event loop lag. Its default of 10 ms takes half of an
  * idle agent's CPU time, so a longer one is used.
  */
 const LOOP_SAMPLE_MS = { default: 10, actual: 100 };
+
+/** The same for the event loop's utilization, whose default of 100 ms also keeps an idle agent awake. */
+const UTILIZATION_SAMPLE_MS = 5_000;
 
 function registerProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({
     register: registry,
     eventLoopMonitoringPrecision: LOOP_SAMPLE_MS.actual,
+    eventLoopUtilizationTimeout: UTILIZATION_SAMPLE_MS,
   });
   // Each lag sample includes the sampling interval. Subtract the excess over the default interval,
   // so that alerts see the usual values.
@@ -159,7 +163,7 @@ function registerPassAge(
 }
 
 async function removeSeries(
-  instruments: readonly (Counter | Gauge)[],
+  instruments: readonly (Counter<string> | Gauge<string>)[],
   stacks: ReadonlySet<string>,
 ): Promise<void> {
   for (const instrument of instruments) {
