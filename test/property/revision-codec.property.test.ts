@@ -62,9 +62,17 @@ test("details and declarations decode to what was encoded", async () => {
   const declarations = fc.record({
     children: fc.array(fc.record({ name: text, spec: json }), { maxLength: 3 }),
     isComplete: fc.boolean(),
-    unparsed: fc.option(fc.array(fc.record({ file: text, words: textSet, paths: textSet })), {
-      nil: undefined,
-    }),
+    unparsed: fc.option(
+      fc.array(
+        fc.record(
+          { file: text, words: textSet, paths: textSet, isUnscanned: fc.constant(true as const) },
+          { requiredKeys: ["file", "words", "paths"] },
+        ),
+      ),
+      {
+        nil: undefined,
+      },
+    ),
   });
   await fc.assert(
     fc.property(details, fc.option(declarations, { nil: undefined }), (checkout, declared) => {

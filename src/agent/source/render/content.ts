@@ -428,8 +428,8 @@ async function parseSelection(
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
     else slot.cached = cached;
-    if (!parsed.ok && options.children) unparsedFiles.push(scanUnreadDeclaration(path, text));
-    if (parsed.ok && slot !== undefined && isPlainText(output)) {
+    if (!parsed.ok) unparsedFiles.push(scanUnreadDeclaration(path, text));
+    else if (slot !== undefined && isPlainText(output)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
     }

@@ -52,15 +52,8 @@ export function parseOrdinaryYaml(
   linesBefore: number,
   dialect: YamlDialect,
 ): { readonly document?: YamlDocument; readonly lineCount: number } | undefined {
-  const isTooLarge =
-    text.length > BYTES_MAX / 3 && (text.length > BYTES_MAX || utf8Size(text) > BYTES_MAX);
-  if (isTooLarge || UNUSUAL_TEXT.test(text)) return undefined;
-  const lines = new LineCounter();
-  let lineStart = 0;
-  do {
-    if (lines.addNewLine(lineStart) > SCALAR_LINES_MAX) return undefined;
-    lineStart = text.indexOf("\n", lineStart) + 1;
-  } while (lineStart > 0);
+  const lines = isTooLarge(text) || UNUSUAL_TEXT.test(text) ? undefined : findLines(text);
+  if (lines === undefined) return undefined;
   const lineCount = lines.lineStarts.length - 1;
   try {
     const events = parseEvents(text, { maxDepth: DEPTH_MAX });
@@ -80,6 +73,21 @@ export function parseOrdinaryYaml(
     if (error === UNUSUAL || error instanceof YAMLException) return undefined;
     throw error;
   }
+}
+
+function isTooLarge(text: string): boolean {
+  return text.length > BYTES_MAX / 3 && (text.length > BYTES_MAX || utf8Size(text) > BYTES_MAX);
+}
+
+/** `undefined` if there are too many. */
+function findLines(text: string): LineCounter | undefined {
+  const lines = new LineCounter();
+  let start = 0;
+  do {
+    if (lines.addNewLine(start) > SCALAR_LINES_MAX) return undefined;
+    start = text.indexOf("\n", start) + 1;
+  } while (start > 0);
+  return lines;
 }
 
 /** js-yaml accepts some that the full parser refuses. */

@@ -136,8 +136,8 @@ function* tokensOf(
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
   for (const lexeme of lexAsKubectl(normalizeLineBreaks(text))) {
     // A directive, or the start of the text, has no open value.
-    if (stopsEarly && lexeme === "---" && parser.stack.length > 1 && isBeforeMarker(text, parser))
-      break;
+    const endsDocument = lexeme === "---" && parser.stack.length > 1;
+    if (stopsEarly && endsDocument && isBeforeMarker(text, parser)) break;
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
@@ -49,6 +49,19 @@ describe.each(["push", "restart"] as const)(
       const agent = await runParent(app("a", "1"));
       await agent[step]({ "clusters/prod/typo.yaml": `${TYPO}\npath: apps/db`, ...app("db", "1") });
       expect(agent.configOf("db")).toBeUndefined();
+    });
+
+    test("if the file is too long to search, children follow Git, and no new folder is installed", async () => {
+      const agent = await runParent(app("a", "1"));
+      await agent.push({ "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}` });
+      await agent[step]({ ...app("a", "fix"), ...app("new", "1") });
+      // A worker parses the file, in real time.
+      await vi.waitFor(async () => {
+        await agent.clock.advance(1_000);
+        expect(agent.statusOf("prod")?.problems[0]?.where).toMatch(/typo\.yaml:4:/);
+        expect(liveValue(agent.cluster, "a/a")).toBe("fix");
+      }, 20_000);
+      expect(agent.configOf("new")).toBeUndefined();
     });
   },
 );

@@ -2,9 +2,8 @@ import { describe, expect, test } from "vitest";
 import { editByDocument } from "../../../../../src/core/drift/adopt/document-edits.ts";
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
-import { parseEditableText } from "../../../../../src/core/drift/adopt/text/document.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
-import { adopt, FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
+import { FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
 
 /**
  * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
