@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import type { AdoptableDrift, UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
-import { type EditScope } from "../../core/drift/adopt/built/candidates.ts";
+import type { EditScope } from "../../core/drift/adopt/built/candidates.ts";
 import { generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
 import { hashesIn } from "../../core/drift/adopt/built/hashes.ts";
 import type { ChartValues } from "../../core/drift/adopt/built/helm-values.ts";

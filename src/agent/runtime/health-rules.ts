@@ -1,3 +1,4 @@
+import { takeTurn } from "./turns.ts";
 import { readSettings } from "../../core/compat/argocd/settings.ts";
 import type { HealthConfig } from "../../core/config/agent-config.ts";
 import type { HealthScript } from "../../core/config/surroundings/model.ts";
@@ -67,6 +68,7 @@ export async function findScriptWarnings(
   const scriptsByObject = (objects ?? [])
     .filter(({ type }) => type === "settings")
     .map(async (object) => {
+      await takeTurn();
       const length = lengthOf(Object.values(object.data));
       const { healthScripts = [] } = await offload(length, readSettings, object);
       return healthScripts.map((each) => ({ ...each, object }));

@@ -1,3 +1,4 @@
+import { type SourceFile } from "../../../core/manifests/manifest.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
 import { GROUPS } from "../../../core/compat/flux/names.ts";
@@ -41,7 +42,7 @@ import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
-import { TimeSlices } from "../../runtime/turns.ts";
+import { mapInSlices, TimeSlices } from "../../runtime/turns.ts";
 import {
   type ApplicationSetStack,
   isApplicationSetStack,
@@ -207,7 +208,7 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
   if (stack?.resourceSet !== undefined) return readResourceSetContent(options);
   const folders = await findChildFolders(commit, options);
   const selection = await selectOwnFiles(folders, options);
-  const { parsed, rendered, warnings, brokenDeclarations, unparsedFiles, markedFiles } =
+  const { parsed, rendered, warnings, brokenDeclarations, brokenFiles, markedFiles } =
     await parseSelection(selection, options);
   const ignoredFiles = [...(selection.ignored ?? []), ...markedFiles];
   const validFiles = parsed.filter((each) => each.ok);
@@ -217,12 +218,16 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
   const { objects, documents, toolDocuments } = splitFiles(parsed, options);
   const { declarations } = options.cache;
   await declarations.locateFields(commit, toolDocuments, rendered.accessedPaths, options);
+  async function scan(files: readonly SourceFile[]): Promise<readonly UnreadDeclaration[]> {
+    return mapInSlices(files, ({ path, text }) => scanUnreadDeclaration(path, text, folders));
+  }
+  const unparsedFiles = options.children === undefined ? [] : await scan(brokenFiles);
   return {
     children: {
       folders,
       documents,
       toolDocuments,
-      unparsed: brokenDeclarations.map(({ path, text }) => scanUnreadDeclaration(path, text)),
+      unparsed: await scan(brokenDeclarations),
       problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     ...(selection.problems.length + rendered.problems.length === 0 && { unparsedFiles }),
@@ -386,7 +391,7 @@ async function parseSelection(
   readonly rendered: RenderOutputs;
   readonly warnings: readonly Warning[];
   readonly brokenDeclarations: readonly BrokenDeclarations[];
-  readonly unparsedFiles: readonly UnreadDeclaration[];
+  readonly brokenFiles: readonly SourceFile[];
   /** The files that are skipped for Argo CD's marker. */
   readonly markedFiles: readonly string[];
 }> {
@@ -405,7 +410,7 @@ async function parseSelection(
   const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
   const builtFiles: ParsedFile[] = [];
   const brokenDeclarations: BrokenDeclarations[] = [];
-  const unparsedFiles: UnreadDeclaration[] = [];
+  const brokenFiles: SourceFile[] = [];
   const slices = new TimeSlices(options.now);
   let objectCount = 0;
   for (const output of rendered.files) {
@@ -428,7 +433,7 @@ async function parseSelection(
     objectCount += objectsOf(parsed).length;
     if (slot === undefined) builtFiles.push(parsed);
     else slot.cached = cached;
-    if (!parsed.ok) unparsedFiles.push(scanUnreadDeclaration(path, text));
+    if (!parsed.ok) brokenFiles.push({ path, text });
     else if (slot !== undefined && isPlainText(output)) {
       cache.blobs.set(path, slot.file.entry.oid, cached);
       cache.renders.delete(path);
@@ -455,7 +460,7 @@ async function parseSelection(
     rendered,
     warnings,
     brokenDeclarations,
-    unparsedFiles,
+    brokenFiles,
     markedFiles: slots.filter(isMarked).map(({ file }) => file.path),
   };
 }

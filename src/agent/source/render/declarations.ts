@@ -6,7 +6,6 @@ import {
   declaredPathOf,
   isDeclaration,
   isMisspelledDeclaration,
-  mayMentionPath,
   readDeclaration,
   resemblesDeclaration,
   type UnreadDeclaration,
@@ -328,7 +327,7 @@ export class DeclarationCache {
     });
     // A document that cannot be parsed also replaces any folder that it mentions.
     const folderDeclarations = [...foldersWithoutDocument.values()].filter(
-      ({ file }) => !unparsed.some((each) => mayMentionPath(each, file)),
+      ({ file }) => !unparsed.some(({ paths }) => paths.has(file)),
     );
     return [...merged, ...folderDeclarations];
   }

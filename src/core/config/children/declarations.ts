@@ -93,7 +93,7 @@ export interface UnreadDeclaration {
   readonly words: ReadonlySet<string>;
   /** The tokens in the declaration's text, normalised as paths. One of them may be a child's folder. */
   readonly paths: ReadonlySet<string>;
-  /** The text was too long to collect `words` and `paths`, so it may mention any child. */
+  /** The text was too long to scan, so it may name any child. `paths` then has only children's folders. */
   readonly isUnscanned?: true;
 }
 
@@ -103,9 +103,12 @@ export type ChildOrigin = Pick<Declaration, "name" | "file">;
 /** A scan takes about 30 times the memory of its text. */
 const SCANNED_LENGTH_MAX = 1024 * 1024;
 
-export function scanUnreadDeclaration(file: string, text: string): UnreadDeclaration {
+/** @param folders The folders of children, which are looked for in a text that is too long to scan. */
+export function scanUnreadDeclaration(file: string, text: string, folders: readonly string[] = []): UnreadDeclaration {
   if (text.length > SCANNED_LENGTH_MAX) {
-    return { file, words: new Set(), paths: new Set(), isUnscanned: true };
+    const pattern = new RegExp(`(?:${folders.map((each) => RegExp.escape(each)).join("|")})(?![\\w.@+-])`, "g");
+    const found = folders.length === 0 ? [] : text.matchAll(pattern).map(([path]) => path);
+    return { file, words: new Set(), paths: new Set(found), isUnscanned: true };
   }
   const words = new Set(text.toLowerCase().match(/[a-z\d-]+/g));
   return { file, words, paths: new Set(text.match(/[\w./@+-]+/g)?.map(normalizeFolder)) };
@@ -120,12 +123,8 @@ export function mayBeDeclaredIn(
   { name, file }: ChildOrigin,
 ): boolean {
   return unread.some(
-    (each) => each.file === file || each.words.has(name) || mayMentionPath(each, file),
+    (each) => each.file === file || each.isUnscanned === true || each.words.has(name) || each.paths.has(file),
   );
-}
-
-export function mayMentionPath({ paths, isUnscanned }: UnreadDeclaration, path: string): boolean {
-  return isUnscanned === true || paths.has(path);
 }
 
 /** Whether the child's declaration may be among the inputs that could not be read. */

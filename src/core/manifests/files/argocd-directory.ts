@@ -42,7 +42,7 @@ export function selectFromTexts(
  * Selects the files that Argo CD reads in a folder: its own kustomization or chart, or else plain
  * manifests. `recurse`, `include` and `exclude` force plain manifests.
  */
-export function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
+function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
   const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
   return (entries, folder, textOf) => {

@@ -51,17 +51,18 @@ describe.each(["push", "restart"] as const)(
       expect(agent.configOf("db")).toBeUndefined();
     });
 
-    test("if the file is too long to search, children follow Git, and no new folder is installed", async () => {
+    test("the same holds for a file that is too long to scan", async () => {
       const agent = await runParent(app("a", "1"));
-      await agent.push({ "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}` });
-      await agent[step]({ ...app("a", "fix"), ...app("new", "1") });
+      await agent.push({ "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}\npath: apps/db` });
+      await agent[step]({ ...app("a", "fix"), ...app("db", "1"), ...app("d", "1") });
       // A worker parses the file, in real time.
       await vi.waitFor(async () => {
         await agent.clock.advance(1_000);
-        expect(agent.statusOf("prod")?.problems[0]?.where).toMatch(/typo\.yaml:4:/);
+        expect(agent.statusOf("prod")?.problems[0]?.where).toMatch(/typo\.yaml:\d+:/);
         expect(liveValue(agent.cluster, "a/a")).toBe("fix");
+        expect(liveValue(agent.cluster, "d/a")).toBe("1");
       }, 20_000);
-      expect(agent.configOf("new")).toBeUndefined();
+      expect(agent.configOf("db")).toBeUndefined();
     });
   },
 );
