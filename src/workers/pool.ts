@@ -22,7 +22,8 @@ const openPool = once(async () => {
   return new Tinypool({
     filename: WORKER_FILE,
     minThreads: 0,
-    maxThreads: 1,
+    // One stack's huge file must not hold up the large files of the others.
+    maxThreads: 2,
     idleTimeout: IDLE_MS,
     // A thread that waits on atomics collects no garbage.
     useAtomics: false,

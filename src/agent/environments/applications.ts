@@ -1,3 +1,4 @@
+import { parseFileAsync } from "../../workers/parsing.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {
   restoreBraces,
@@ -19,7 +20,6 @@ import { isOnForge } from "../../core/config/environments/settings.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
 import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
-import { parseFileAsync } from "../source/render/documents.ts";
 import {
   type CandidatePullRequest,
   type GenerationContext,

@@ -1,4 +1,3 @@
-import { takeTurn } from "./turns.ts";
 import { readSettings } from "../../core/compat/argocd/settings.ts";
 import type { HealthConfig } from "../../core/config/agent-config.ts";
 import type { HealthScript } from "../../core/config/surroundings/model.ts";
@@ -14,6 +13,7 @@ import {
 } from "../../core/rollout/health-rule.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { lengthOf, offload } from "../../workers/pool.ts";
+import { takeTurn } from "./turns.ts";
 
 /** A stack's health rules: its entries of `health`, and the scripts of `argocd-cm`. */
 export class StackHealthRules implements HealthRules {

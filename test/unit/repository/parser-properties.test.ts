@@ -45,6 +45,7 @@ const TESTED_THROUGH: Readonly<Record<string, string>> = {
   parseSyntaxTreesWithoutAliasLimit: "parseEditableText",
   parseTaggedScalar: "parseFile",
   parseTextValues: "detectFormat",
+  parseValuesAsync: "parseValues",
   parseWithBudget: "parseEditableText",
   parseWriteOptions: "handleCall",
 };

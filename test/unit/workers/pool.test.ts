@@ -1,8 +1,8 @@
+import { ORDINARY_LENGTH_MAX, parseFileAsync } from "../../../src/workers/parsing.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readCanonical } from "../../../src/adapters/render/kustomize/canonical.ts";
-import { parseFileAsync } from "../../../src/agent/source/render/documents.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { RenderError } from "../../../src/core/manifests/render/error.ts";
 import { INLINE_LENGTH_MAX, offload } from "../../../src/workers/pool.ts";
@@ -26,7 +26,8 @@ test("a RenderError of a worker keeps its class and its place", async () => {
 });
 
 test.each([
-  ["a large file", `${HEAD}data:\n  a: ${"b".repeat(INLINE_LENGTH_MAX)}\n`, undefined],
+  ["a large file", `${HEAD}data:\n  a: ${"b".repeat(ORDINARY_LENGTH_MAX)}\n`, undefined],
+["a medium file with an anchor", `${HEAD}data:\n  a: &a ${"b".repeat(INLINE_LENGTH_MAX)}\n`, undefined],
   [
     "a file that variables make large",
     `${HEAD}data:\n  a: \${A}\${A}\n`,
@@ -40,6 +41,11 @@ test.each([
   });
   expect(await parseFileAsync(file, variables)).toEqual(parseFile(file, variables));
   expect(hasTurned).toBe(true);
+});
+
+test("ordinary YAML of medium length starts no thread, and keeps its lines", async () => {
+  const file = { path: "a.yaml", text: `${HEAD}data:\n  a: ${"b".repeat(INLINE_LENGTH_MAX)}\n---\n${HEAD}` };
+  expect(await Promise.race([parseFileAsync(file), "not yet"])).toEqual(parseFile(file));
 });
 
 test("the worker lists exactly the functions that are offloaded", () => {

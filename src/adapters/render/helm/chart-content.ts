@@ -1,6 +1,7 @@
 // Source: `LoadFiles` in pkg/chart/v2/loader, and pkg/cli/values in github.com/helm/helm.
 
-import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
+import { parseValuesAsync } from "../../../workers/parsing.ts";
+import { mergeValues } from "../../../core/manifests/inputs/values/merge.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { listDocuments } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
@@ -53,7 +54,7 @@ export async function readChart(
         dependencies: dependencies.map((each) => withBoolean(each, "enabled")),
       },
       templates: others.filter(({ name }) => name.startsWith("templates/")),
-      values: (await offload(defaults.length, parseValues, defaults)) ?? {},
+      values: (await parseValuesAsync(defaults)) ?? {},
       schema: files.get(`${buildPath}/values.schema.json`)?.toString("base64") ?? null,
       files: others.filter(({ name }) => !name.startsWith("templates/")),
     },

@@ -1,7 +1,6 @@
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { LRUCache } from "lru-cache";
-import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
-import { offload } from "../../../workers/pool.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Files } from "../build/inputs.ts";
@@ -39,7 +38,7 @@ export async function findDefinedApis(files: readonly Buffer[]): Promise<readonl
 async function parseApis(text: string): Promise<readonly string[]> {
   const file = { path: "crds.yaml", text, allowsRepeatedKeys: true };
   await takeTurn();
-  const parsed = await offload(text.length, parseFile, file);
+  const parsed = await parseFileAsync(file);
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>

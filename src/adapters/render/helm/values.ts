@@ -1,5 +1,6 @@
+import { parseValuesAsync } from "../../../workers/parsing.ts";
 import { posix } from "node:path";
-import { mergeValues, parseValues } from "../../../core/manifests/inputs/values/merge.ts";
+import { mergeValues } from "../../../core/manifests/inputs/values/merge.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import {
   type HelmSettings,
@@ -7,7 +8,6 @@ import {
 } from "../../../core/manifests/render/settings.ts";
 import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import { type JsonObject } from "../../../core/model/object/json.ts";
-import { offload } from "../../../workers/pool.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
@@ -161,7 +161,7 @@ function mergeFiles(files: readonly TreeFile[]): TreeFile {
 
 async function readValues(file: TreeFile): Promise<JsonObject> {
   const text = String(await file.read());
-  const values = await offload(text.length, parseValues, text);
+  const values = await parseValuesAsync(text);
   if (values !== undefined && !text.includes("ENC[AES256_GCM,")) return values;
   const what = "the file cannot replace the chart's default values";
   throw new RenderError({ where: file.path, what, expected: "an unencrypted YAML mapping" });

@@ -1,4 +1,3 @@
-import { type SourceFile } from "../../../core/manifests/manifest.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
 import { GROUPS } from "../../../core/compat/flux/names.ts";
@@ -38,6 +37,7 @@ import type {
   SkippedInput,
   Warning,
 } from "../../../core/manifests/manifest.ts";
+import { type SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";

@@ -1,9 +1,9 @@
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { createHash } from "node:crypto";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
-import { parseFile } from "../../../core/manifests/parsing/file.ts";
-import { INLINE_LENGTH_MAX, lengthOf, offload } from "../../../workers/pool.ts";
+import { INLINE_LENGTH_MAX } from "../../../workers/pool.ts";
 import { takeTurn } from "../../runtime/turns.ts";
 
 const SEPARATOR = "\n---\n";
@@ -94,18 +94,6 @@ export class DocumentCache {
     }
     this.#sizeAfterSweep = this.#byDigest.size;
   }
-}
-
-/** Like `parseFile`, but a large file does not block the event loop. */
-export async function parseFileAsync(file: SourceFile, variables?: Variables): Promise<ParsedFile> {
-  return offload(file.text.length + growthOf(file.text, variables), parseFile, file, variables);
-}
-
-/** Variables can make a small file large. */
-function growthOf(text: string, variables: Variables | undefined): number {
-  if (variables === undefined) return 0;
-  const names = text.matchAll(/\$\{(\w+)/g).map(([, name = ""]) => name);
-  return lengthOf(names.map((name) => variables.values[name] ?? ""));
 }
 
 /** In YAML, a line of `---` ends a document even inside a string. Each part keeps the line that starts it. */

@@ -1,3 +1,4 @@
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import {
   completeObject,
   copySourceOf,
@@ -16,7 +17,6 @@ import {
   textsAt,
 } from "../../../core/model/object/json.ts";
 import { runByElement, runTemplates } from "./application-set.ts";
-import { parseFileAsync } from "./documents.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered, type ReadingOptions } from "./parsing.ts";
 import { Checksums } from "./resource-set-checksums.ts";

@@ -104,9 +104,16 @@ export type ChildOrigin = Pick<Declaration, "name" | "file">;
 const SCANNED_LENGTH_MAX = 1024 * 1024;
 
 /** @param folders The folders of children, which are looked for in a text that is too long to scan. */
-export function scanUnreadDeclaration(file: string, text: string, folders: readonly string[] = []): UnreadDeclaration {
+export function scanUnreadDeclaration(
+  file: string,
+  text: string,
+  folders: readonly string[] = [],
+): UnreadDeclaration {
   if (text.length > SCANNED_LENGTH_MAX) {
-    const pattern = new RegExp(`(?:${folders.map((each) => RegExp.escape(each)).join("|")})(?![\\w.@+-])`, "g");
+    const pattern = new RegExp(
+      `(?:${folders.map((each) => RegExp.escape(each)).join("|")})(?![\\w.@+-])`,
+      "g",
+    );
     const found = folders.length === 0 ? [] : text.matchAll(pattern).map(([path]) => path);
     return { file, words: new Set(), paths: new Set(found), isUnscanned: true };
   }
@@ -123,7 +130,11 @@ export function mayBeDeclaredIn(
   { name, file }: ChildOrigin,
 ): boolean {
   return unread.some(
-    (each) => each.file === file || each.isUnscanned === true || each.words.has(name) || each.paths.has(file),
+    (each) =>
+      each.file === file ||
+      each.isUnscanned === true ||
+      each.words.has(name) ||
+      each.paths.has(file),
   );
 }
 

@@ -24,10 +24,11 @@ const CONTROL_CHARACTER = /[\0-\b\v\f\u000E-\u001F\u007F-\u0084\u0086-\u009F]/;
  * Parses the Kubernetes objects in a YAML or JSON file, and skips other documents. It never throws
  * and is pure, so results can be cached.
  *
+ * @param documents The documents of the text, if the caller has parsed them in the dialect of its profile.
  * @returns The objects, or all errors with `path:line:column`. Nothing in a file with errors may be
  * applied.
  */
-export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
+export function parseFile(file: SourceFile, variables?: Variables, documents?: readonly YamlDocument[]): ParsedFile {
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;
@@ -42,7 +43,7 @@ export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
   }
   const shouldParse = looksLikeManifest || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return readDocuments(file, looksLikeManifest, variables);
+  return readDocuments(documentsOf(file, documents), file, looksLikeManifest, variables);
 }
 
 /**
@@ -50,6 +51,7 @@ export function parseFile(file: SourceFile, variables?: Variables): ParsedFile {
  * error in a file that does not look like a manifest.
  */
 function readDocuments(
+  documents: Iterable<YamlDocument>,
   file: SourceFile,
   looksLikeManifest: boolean,
   variables: Variables | undefined,
@@ -57,7 +59,7 @@ function readDocuments(
   const results: DocumentResult[] = [];
   let errorCount = 0;
   let objectCount = 0;
-  for (const document of documentsOf(file)) {
+  for (const document of documents) {
     const result = readDocument(document, file, looksLikeManifest, variables);
     if (result !== NON_OBJECT) results.push(result);
     errorCount += result.problems.length;
@@ -70,12 +72,12 @@ function readDocuments(
   return mergeResults(results, file.path);
 }
 
-function* documentsOf(file: SourceFile): Generator<YamlDocument> {
+function* documentsOf(file: SourceFile, parsed?: readonly YamlDocument[]): Generator<YamlDocument> {
   const { text, profile: { yaml, fluxObjectYaml } = PROFILES.Lockstep } = file;
   const readsFluxObjectsAgain =
     file.declaresFluxChildren === true && file.isBuilt !== true && fluxObjectYaml !== yaml;
   const otherReading = parseYaml(text, { dialect: fluxObjectYaml });
-  for (const document of parseYaml(text, { dialect: yaml })) {
+  for (const document of parsed ?? parseYaml(text, { dialect: yaml })) {
     const isReadAgain =
       readsFluxObjectsAgain &&
       textAt(document.value, "apiVersion")?.includes(".toolkit.fluxcd.io/") === true;

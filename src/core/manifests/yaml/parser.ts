@@ -31,12 +31,10 @@ export function* parseYaml(text: string, options: ParseOptions = {}): Generator<
     yield* parseFullYaml(text, options);
     return;
   }
-  const nextMarker = /\n--- *(?=\n|$)/g;
   let fullParses = 0;
   let linesBefore = 0;
   for (let start = 0; start < text.length;) {
-    nextMarker.lastIndex = start;
-    const end = (nextMarker.exec(text)?.index ?? text.length) + 1;
+    const end = endOfDocument(text, start);
     const fast = parseOrdinaryYaml(text.slice(start, end), linesBefore, dialect);
     if (fast?.document !== undefined) yield fast.document;
     if (fast === undefined) fullParses += 1;
@@ -50,6 +48,27 @@ export function* parseYaml(text: string, options: ParseOptions = {}): Generator<
     linesBefore += read.lineCount;
     start += read.length;
   }
+}
+
+/** The documents of `parseYaml`, unless one of them needs the full parser, which may be ten times slower. */
+export function listOrdinaryDocuments(text: string, dialect: YamlDialect): readonly YamlDocument[] | undefined {
+  const documents: YamlDocument[] = [];
+  let linesBefore = 0;
+  for (let start = 0; start < text.length;) {
+    const end = endOfDocument(text, start);
+    const fast = parseOrdinaryYaml(text.slice(start, end), linesBefore, dialect);
+    if (fast === undefined) return undefined;
+    if (fast.document !== undefined) documents.push(fast.document);
+    linesBefore += fast.lineCount;
+    start = end;
+  }
+  return documents;
+}
+
+function endOfDocument(text: string, start: number): number {
+  const marker = /\n--- *(?=\n|$)/g;
+  marker.lastIndex = start;
+  return (marker.exec(text)?.index ?? text.length) + 1;
 }
 
 /**

@@ -53,7 +53,9 @@ describe.each(["push", "restart"] as const)(
 
     test("the same holds for a file that is too long to scan", async () => {
       const agent = await runParent(app("a", "1"));
-      await agent.push({ "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}\npath: apps/db` });
+      await agent.push({
+        "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}\npath: apps/db`,
+      });
       await agent[step]({ ...app("a", "fix"), ...app("db", "1"), ...app("d", "1") });
       // A worker parses the file, in real time.
       await vi.waitFor(async () => {

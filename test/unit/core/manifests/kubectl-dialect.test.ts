@@ -1,5 +1,5 @@
+import { parseFileAsync } from "../../../../src/workers/parsing.ts";
 import { describe, expect, test } from "vitest";
-import { parseFileAsync } from "../../../../src/agent/source/render/documents.ts";
 import { decodeManifest } from "../../../../src/core/manifests/files/text-encoding.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
