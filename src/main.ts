@@ -1,3 +1,4 @@
+import { neverOffload } from "./workers/pool.ts";
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -150,6 +151,7 @@ export async function main(
   version: string,
 ): Promise<number> {
   tuneV8(process.versions.node);
+  if (OFFLINE_COMMANDS.has(command.name)) neverOffload();
   startOutput(command);
   invocation = { name: command.name, configFolder: dirname(resolve(command.config)), version };
   // An uncaught error, such as one from a timer, is an internal error.

@@ -30,6 +30,13 @@ const openPool = once(async () => {
   });
 });
 
+let inlineLengthMax = INLINE_LENGTH_MAX;
+
+/** For a process in which nothing else waits for the event loop, so that threads would only add copies. */
+export function neverOffload(): void {
+  inlineLengthMax = Infinity;
+}
+
 /**
  * Calls a pure function, in a worker thread if it has much to do. The function must be listed in `src/worker.ts`,
  * and take and return plain data, because both are copied.
@@ -41,7 +48,7 @@ export async function offload<Input extends readonly unknown[], Result>(
   task: (...input: Input) => Result,
   ...input: Input
 ): Promise<Result> {
-  if (length <= INLINE_LENGTH_MAX) return task(...input);
+  if (length <= inlineLengthMax) return task(...input);
   const pool = await openPool();
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the worker calls the same function
   const outcome = (await pool.run(

@@ -1,4 +1,3 @@
-import { parseFileAsync } from "../../workers/parsing.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {
   restoreBraces,
@@ -19,6 +18,7 @@ import {
 import { isOnForge } from "../../core/config/environments/settings.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { canonicalText, type Json, parseJson } from "../../core/model/object/json.ts";
+import { parseFileAsync } from "../../workers/parsing.ts";
 import { type ApplicationSetStack, generateAtCommit } from "../source/render/application-set.ts";
 import {
   type CandidatePullRequest,

@@ -1,10 +1,10 @@
-import { ORDINARY_LENGTH_MAX, parseFileAsync } from "../../../src/workers/parsing.ts";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readCanonical } from "../../../src/adapters/render/kustomize/canonical.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { RenderError } from "../../../src/core/manifests/render/error.ts";
+import { ORDINARY_LENGTH_MAX, parseFileAsync } from "../../../src/workers/parsing.ts";
 import { INLINE_LENGTH_MAX, offload } from "../../../src/workers/pool.ts";
 
 const SRC = join(import.meta.dirname, "../../../src");
@@ -27,7 +27,11 @@ test("a RenderError of a worker keeps its class and its place", async () => {
 
 test.each([
   ["a large file", `${HEAD}data:\n  a: ${"b".repeat(ORDINARY_LENGTH_MAX)}\n`, undefined],
-["a medium file with an anchor", `${HEAD}data:\n  a: &a ${"b".repeat(INLINE_LENGTH_MAX)}\n`, undefined],
+  [
+    "a medium file with an anchor",
+    `${HEAD}data:\n  a: &a ${"b".repeat(INLINE_LENGTH_MAX)}\n`,
+    undefined,
+  ],
   [
     "a file that variables make large",
     `${HEAD}data:\n  a: \${A}\${A}\n`,
@@ -44,7 +48,10 @@ test.each([
 });
 
 test("ordinary YAML of medium length starts no thread, and keeps its lines", async () => {
-  const file = { path: "a.yaml", text: `${HEAD}data:\n  a: ${"b".repeat(INLINE_LENGTH_MAX)}\n---\n${HEAD}` };
+  const file = {
+    path: "a.yaml",
+    text: `${HEAD}data:\n  a: ${"b".repeat(INLINE_LENGTH_MAX)}\n---\n${HEAD}`,
+  };
   expect(await Promise.race([parseFileAsync(file), "not yet"])).toEqual(parseFile(file));
 });
 

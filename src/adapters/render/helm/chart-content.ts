@@ -1,11 +1,11 @@
 // Source: `LoadFiles` in pkg/chart/v2/loader, and pkg/cli/values in github.com/helm/helm.
 
-import { parseValuesAsync } from "../../../workers/parsing.ts";
 import { mergeValues } from "../../../core/manifests/inputs/values/merge.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { listDocuments } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject, listAt } from "../../../core/model/object/json.ts";
 import { type ChartContent, type Release } from "../../../ports/renderer.ts";
+import { parseValuesAsync } from "../../../workers/parsing.ts";
 import { offload } from "../../../workers/pool.ts";
 import { readMappings } from "../build/document.ts";
 import { type Sops } from "../sops/sops.ts";

@@ -1,6 +1,6 @@
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import { LRUCache } from "lru-cache";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Files } from "../build/inputs.ts";

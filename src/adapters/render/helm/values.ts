@@ -1,4 +1,3 @@
-import { parseValuesAsync } from "../../../workers/parsing.ts";
 import { posix } from "node:path";
 import { mergeValues } from "../../../core/manifests/inputs/values/merge.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
@@ -8,6 +7,7 @@ import {
 } from "../../../core/manifests/render/settings.ts";
 import { toPortableJson } from "../../../core/manifests/yaml/strings.ts";
 import { type JsonObject } from "../../../core/model/object/json.ts";
+import { parseValuesAsync } from "../../../workers/parsing.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";

@@ -1,6 +1,5 @@
 // Helm's release Secrets. Source: pkg/storage/driver in github.com/helm/helm.
 
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import { promisify } from "node:util";
 import { gunzipSync, gzip, gzipSync } from "node:zlib";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
@@ -13,6 +12,7 @@ import {
 } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 
 /** A record is read without a pause. A real one that fills its Secret is far below both limits. */
 const UNPACKED_BYTES_MAX = 32 * 2 ** 20;

@@ -1,8 +1,8 @@
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import { createHash } from "node:crypto";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { INLINE_LENGTH_MAX } from "../../../workers/pool.ts";
 import { takeTurn } from "../../runtime/turns.ts";
 

@@ -1,4 +1,3 @@
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import { posix } from "node:path";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
@@ -13,6 +12,7 @@ import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/fil
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import type { SelectionOptions } from "./selection-options.ts";
 
 /**

@@ -1,4 +1,3 @@
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isSkippedByArgoCd } from "../../../core/manifests/files/argocd-files.ts";
@@ -9,6 +8,7 @@ import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { compactString } from "../../../core/manifests/yaml/strings.ts";
 import { isCrd } from "../../../core/model/object/kind-family.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import type { ParsedText } from "./documents.ts";
 import type { SourceCache } from "./source-cache.ts";
 

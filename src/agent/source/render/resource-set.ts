@@ -1,4 +1,3 @@
-import { parseFileAsync } from "../../../workers/parsing.ts";
 import {
   completeObject,
   copySourceOf,
@@ -16,6 +15,7 @@ import {
   objectAt,
   textsAt,
 } from "../../../core/model/object/json.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { runByElement, runTemplates } from "./application-set.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered, type ReadingOptions } from "./parsing.ts";

@@ -28,7 +28,11 @@ const CONTROL_CHARACTER = /[\0-\b\v\f\u000E-\u001F\u007F-\u0084\u0086-\u009F]/;
  * @returns The objects, or all errors with `path:line:column`. Nothing in a file with errors may be
  * applied.
  */
-export function parseFile(file: SourceFile, variables?: Variables, documents?: readonly YamlDocument[]): ParsedFile {
+export function parseFile(
+  file: SourceFile,
+  variables?: Variables,
+  documents?: readonly YamlDocument[],
+): ParsedFile {
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;

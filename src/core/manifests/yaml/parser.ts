@@ -51,7 +51,10 @@ export function* parseYaml(text: string, options: ParseOptions = {}): Generator<
 }
 
 /** The documents of `parseYaml`, unless one of them needs the full parser, which may be ten times slower. */
-export function listOrdinaryDocuments(text: string, dialect: YamlDialect): readonly YamlDocument[] | undefined {
+export function listOrdinaryDocuments(
+  text: string,
+  dialect: YamlDialect,
+): readonly YamlDocument[] | undefined {
   const documents: YamlDocument[] = [];
   let linesBefore = 0;
   for (let start = 0; start < text.length;) {

@@ -1,7 +1,7 @@
-import { parseFileAsync } from "../../../../src/workers/parsing.ts";
 import { describe, expect, test } from "vitest";
 import { decodeManifest } from "../../../../src/core/manifests/files/text-encoding.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+import { parseFileAsync } from "../../../../src/workers/parsing.ts";
 
 const CONFIG_MAP_HEADER = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
 const YAML = `${CONFIG_MAP_HEADER}data: {a: b}\n`;
