@@ -1,4 +1,3 @@
-import { neverOffload } from "./workers/pool.ts";
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -91,6 +90,7 @@ import type { WriteGuard } from "./ports/cluster-port.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
+import { neverOffload } from "./workers/pool.ts";
 
 const credentials = new ConfiguredCredentials(new KnownCredentials(), process.env);
 const { record: recordCredentials, readToken: tokenOf } = credentials;

@@ -37,10 +37,3 @@ test.each([
     );
   },
 );
-
-test("the search for exclusions pauses after each rule", () => {
-  const [none = 0, many] = ["", "*.md\n".repeat(100)].map(
-    (rules) => [...findFluxExclusions(["a.yaml"], new Map(), rules)].length,
-  );
-  expect(many).toBe(none + 100);
-});

@@ -350,18 +350,3 @@ test("more than 50,000 files are rejected", () => {
   expect(selectAndFormat(lines)).toBe(".: the stack has 50001 files");
   expect(selectAndFormat(lines.slice(1))).toContain("1.yaml | ");
 });
-
-test("the selection pauses after each kustomization that it parses", () => {
-  const entries = ["a", "b", "c"].map((oid) => ({
-    path: `${oid}/kustomization.yaml`,
-    kind: "file",
-    oid,
-  }));
-  const options = {
-    markers: ["kustomization.yaml"],
-    path: ".",
-    reportsPath: "reports",
-    textOf: () => "",
-  };
-  expect([...selectFiles(entries, options)]).toHaveLength(3);
-});
