@@ -131,13 +131,16 @@ function* tokensOf(
   parser: Parser,
   context: TextLines & Options,
 ): Generator<CST.Token | YamlProblem, void, undefined> {
-  const { lines, count, stopsEarly } = context;
+  const { lines, count } = context;
+  let mayStop = context.stopsEarly;
   lines.addNewLine(0);
   let documentSize = { start: 0, lexemes: 0, bytes: 0 };
   for (const lexeme of lexAsKubectl(normalizeLineBreaks(text))) {
     // A directive, or the start of the text, has no open value.
     const endsDocument = lexeme === "---" && parser.stack.length > 1;
-    if (stopsEarly && endsDocument && isBeforeMarker(text, parser)) break;
+    if (mayStop && endsDocument && isBeforeMarker(text, parser)) break;
+    // Whether a tab is an error depends on what follows it.
+    mayStop &&= !/^ *\t\s*$/.test(lexeme);
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);

@@ -37,6 +37,10 @@ it.each([
   expect(parseYaml(text).next().value?.isBroken).toBe(true);
 });
 
+it("a line of only a tab before the next document is an error", () => {
+  expect(parseYaml("a:\n\t\n---\nb: 1\n").next().value?.isBroken).toBe(true);
+});
+
 it.each([
   ["stops before the next document", "a: [\n---\nb: 1\n", { length: 5, lineCount: 1 }],
   ["keeps a directive with its document", "%YAML 1.2\n---\nb: 1\n", undefined],
