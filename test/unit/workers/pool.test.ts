@@ -52,7 +52,9 @@ test("ordinary YAML of medium length starts no thread, and keeps its lines", asy
     path: "a.yaml",
     text: `${HEAD}data:\n  a: ${"b".repeat(INLINE_LENGTH_MAX)}\n---\n${HEAD}`,
   };
-  expect(await Promise.race([parseFileAsync(file), Promise.resolve("not yet")])).toEqual(parseFile(file));
+  expect(await Promise.race([parseFileAsync(file), Promise.resolve("not yet")])).toEqual(
+    parseFile(file),
+  );
 });
 
 test("the worker lists exactly the functions that are offloaded", () => {

@@ -67,13 +67,13 @@ const REMOVALS: readonly Edit[] = [
  * Picks random edits for each round. The soak run has two rounds, so that edited files are edited
  * again.
  */
-function drawRounds(seed: number): readonly (readonly Edit[])[] {
-  const rounds = [CHANGES, [...CHANGES, ...REMOVALS]].map((choices, round) => {
+async function drawRounds(seed: number): Promise<readonly (readonly Edit[])[]> {
+  const rounds = [CHANGES, [...CHANGES, ...REMOVALS]].map(async (choices, round) => {
     const subsets = shuffledSubarray([...choices], {
       minLength: EDITS_PER_ROUND,
       maxLength: EDITS_PER_ROUND,
     });
-    const [edits = []] = sample(noBias(subsets), {
+    const [edits = []] = await sample(noBias(subsets), {
       seed: (seed * 2 + round + 1) * 7919,
       numRuns: 1,
     });
@@ -84,7 +84,7 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
       ],
     );
   });
-  return suiteSize({ sample: rounds.slice(1), soak: rounds });
+  return Promise.all(suiteSize({ sample: rounds.slice(1), soak: rounds }));
 }
 
 function objectOf(command: string): string | undefined {
@@ -168,7 +168,7 @@ describeReal("seeded live edits of overlays and charts", () => {
       await workspace.commit(files);
       await runCliForStackJson(workspace, "sync");
 
-      for (const edits of drawRounds(seed)) {
+      for (const edits of await drawRounds(seed)) {
         for (const [command] of edits) {
           expect(await kubectl([...command.split(" "), "-n", workspace.namespace])).toMatchObject({
             code: 0,
