@@ -162,7 +162,7 @@ export async function main(
   const exitCodeOnSignal = command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync;
   shutdown.listenForSignals(exitCodeOnSignal, EXIT_CODES.requestFailed);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
-  using _keepAlive = setInterval(() => undefined, 60_000);
+  using _ = setInterval(() => undefined, 60_000);
   const stopOverrunTimer = watchForOverrun(command, {
     clock,
     countRequests: () => connection?.cluster.requestCounts(),

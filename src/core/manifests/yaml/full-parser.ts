@@ -140,7 +140,7 @@ function* tokensOf(
     const endsDocument = lexeme === "---" && parser.stack.length > 1;
     if (mayStop && endsDocument && isBeforeMarker(text, parser)) break;
     // Whether a tab is an error depends on what follows it.
-    mayStop &&= !/^ *\t\s*$/.test(lexeme);
+    mayStop &&= lexeme !== NEXT_JSON_OBJECT && !/^ *\t\s*$/.test(lexeme);
     if (lexeme === NEXT_JSON_OBJECT) {
       yield* parser.end();
       yield* parser.next(CST.DOCUMENT);
