@@ -90,6 +90,7 @@ import type { WriteGuard } from "./ports/cluster-port.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
 import { serveAgent } from "./web/servers.ts";
+import { neverOffload } from "./workers/pool.ts";
 
 const credentials = new ConfiguredCredentials(new KnownCredentials(), process.env);
 const { record: recordCredentials, readToken: tokenOf } = credentials;
@@ -150,6 +151,7 @@ export async function main(
   version: string,
 ): Promise<number> {
   tuneV8(process.versions.node);
+  if (OFFLINE_COMMANDS.has(command.name)) neverOffload();
   startOutput(command);
   invocation = { name: command.name, configFolder: dirname(resolve(command.config)), version };
   // An uncaught error, such as one from a timer, is an internal error.
@@ -160,7 +162,7 @@ export async function main(
   const exitCodeOnSignal = command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync;
   shutdown.listenForSignals(exitCodeOnSignal, EXIT_CODES.requestFailed);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
-  const keepAlive = setInterval(() => undefined, 60_000);
+  using _ = setInterval(() => undefined, 60_000);
   const stopOverrunTimer = watchForOverrun(command, {
     clock,
     countRequests: () => connection?.cluster.requestCounts(),
@@ -180,7 +182,6 @@ export async function main(
       () => undefined,
     );
     stopOverrunTimer();
-    clearInterval(keepAlive);
   }
 }
 

@@ -1,7 +1,6 @@
 import { LRUCache } from "lru-cache";
-import { parseFileInSteps } from "../../../core/manifests/parsing/file.ts";
-import { finishAsync } from "../../../core/manifests/yaml/steps.ts";
 import { listAt, textAt, valueAt } from "../../../core/model/object/json.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { takeTurn } from "../../clock/system-clock.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Files } from "../build/inputs.ts";
@@ -37,8 +36,9 @@ export async function findDefinedApis(files: readonly Buffer[]): Promise<readonl
 }
 
 async function parseApis(text: string): Promise<readonly string[]> {
-  const steps = parseFileInSteps({ path: "crds.yaml", text, allowsRepeatedKeys: true });
-  const parsed = await finishAsync(steps, takeTurn);
+  const file = { path: "crds.yaml", text, allowsRepeatedKeys: true };
+  await takeTurn();
+  const parsed = await parseFileAsync(file);
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>

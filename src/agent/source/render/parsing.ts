@@ -8,7 +8,8 @@ import type { ParsedFile } from "../../../core/manifests/manifest.ts";
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 import { compactString } from "../../../core/manifests/yaml/strings.ts";
 import { isCrd } from "../../../core/model/object/kind-family.ts";
-import { type ParsedText, parseFileAsync } from "./documents.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
+import type { ParsedText } from "./documents.ts";
 import type { SourceCache } from "./source-cache.ts";
 
 const HOOK_ANNOTATION = "helm.sh/hook";

@@ -15,8 +15,8 @@ import {
   objectAt,
   textsAt,
 } from "../../../core/model/object/json.ts";
+import { parseFileAsync } from "../../../workers/parsing.ts";
 import { runByElement, runTemplates } from "./application-set.ts";
-import { parseFileAsync } from "./documents.ts";
 import type { RenderOptions } from "./outputs.ts";
 import { parseRendered, type ReadingOptions } from "./parsing.ts";
 import { Checksums } from "./resource-set-checksums.ts";

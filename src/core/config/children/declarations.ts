@@ -93,12 +93,30 @@ export interface UnreadDeclaration {
   readonly words: ReadonlySet<string>;
   /** The tokens in the declaration's text, normalised as paths. One of them may be a child's folder. */
   readonly paths: ReadonlySet<string>;
+  /** The text was too long to scan, so it may name any child. `paths` then has only children's folders. */
+  readonly isUnscanned?: true;
 }
 
 /** A child's name, and the file or folder that declares it. */
 export type ChildOrigin = Pick<Declaration, "name" | "file">;
 
-export function scanUnreadDeclaration(file: string, text: string): UnreadDeclaration {
+/** A scan takes about 30 times the memory of its text. */
+const SCANNED_LENGTH_MAX = 1024 * 1024;
+
+/** @param folders The folders of children, which are looked for in a text that is too long to scan. */
+export function scanUnreadDeclaration(
+  file: string,
+  text: string,
+  folders: readonly string[] = [],
+): UnreadDeclaration {
+  if (text.length > SCANNED_LENGTH_MAX) {
+    const pattern = new RegExp(
+      `(?:${folders.map((each) => RegExp.escape(each)).join("|")})(?![\\w.@+-])`,
+      "g",
+    );
+    const found = folders.length === 0 ? [] : text.matchAll(pattern).map(([path]) => path);
+    return { file, words: new Set(), paths: new Set(found), isUnscanned: true };
+  }
   const words = new Set(text.toLowerCase().match(/[a-z\d-]+/g));
   return { file, words, paths: new Set(text.match(/[\w./@+-]+/g)?.map(normalizeFolder)) };
 }
@@ -111,7 +129,13 @@ export function mayBeDeclaredIn(
   unread: readonly UnreadDeclaration[],
   { name, file }: ChildOrigin,
 ): boolean {
-  return unread.some((each) => each.file === file || each.words.has(name) || each.paths.has(file));
+  return unread.some(
+    (each) =>
+      each.file === file ||
+      each.isUnscanned === true ||
+      each.words.has(name) ||
+      each.paths.has(file),
+  );
 }
 
 /** Whether the child's declaration may be among the inputs that could not be read. */

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
@@ -48,6 +48,22 @@ describe.each(["push", "restart"] as const)(
     test("a new folder that the unreadable file names gets no default settings", async () => {
       const agent = await runParent(app("a", "1"));
       await agent[step]({ "clusters/prod/typo.yaml": `${TYPO}\npath: apps/db`, ...app("db", "1") });
+      expect(agent.configOf("db")).toBeUndefined();
+    });
+
+    test("the same holds for a file that is too long to scan", async () => {
+      const agent = await runParent(app("a", "1"));
+      await agent.push({
+        "clusters/prod/typo.yaml": `# ${"x".repeat(2 ** 20)}\n${TYPO}\npath: apps/db`,
+      });
+      await agent[step]({ ...app("a", "fix"), ...app("db", "1"), ...app("d", "1") });
+      // A worker parses the file, in real time.
+      await vi.waitFor(async () => {
+        await agent.clock.advance(1_000);
+        expect(agent.statusOf("prod")?.problems[0]?.where).toMatch(/typo\.yaml:\d+:/);
+        expect(liveValue(agent.cluster, "a/a")).toBe("fix");
+        expect(liveValue(agent.cluster, "d/a")).toBe("1");
+      }, 20_000);
       expect(agent.configOf("db")).toBeUndefined();
     });
   },

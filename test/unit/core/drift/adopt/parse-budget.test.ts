@@ -2,11 +2,8 @@ import { describe, expect, test } from "vitest";
 import { editByDocument } from "../../../../../src/core/drift/adopt/document-edits.ts";
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
-import { parseEditableText } from "../../../../../src/core/drift/adopt/text/document.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
-import { adopt, FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
-import { countPauses } from "../../../../support/manifests/steps.ts";
+import { FILE, MANIFEST_HEADER, manifestsOf } from "../../../../support/adopt/adopt-text.ts";
 
 /**
  * An edit: the object's index, a key of its map `m` (or undefined for all of `m`), and the live
@@ -43,7 +40,7 @@ function editFile(
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = finish(editByDocument(FILE, { text, manifests }, { edits, budget }));
+  const edited = editByDocument(FILE, { text, manifests }, { edits, budget });
   const editedCount = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
   return { ...edited, parsedChars: budgetMax - budget.remaining, editedCount };
 }
@@ -122,16 +119,8 @@ test("charges every file to the shared parse budget", () => {
   const drifts = [{ id, class: "changed", path: "/a", desired: "old", live: "new" }] as const;
   const request = { manifests: [manifest], files: new Map([[FILE, text]]), drifts };
   const budget = { remaining: 10 * text.length };
-  expect(finish(planAdoption({ ...request, budget })).edited).toHaveLength(1);
+  expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
   expect(budget.remaining).toBeLessThan(10 * text.length);
-  const planWithoutBudget = finish(planAdoption({ ...request, budget: { remaining: 0 } }));
+  const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
   expect(planWithoutBudget.unadopted.map(({ reason }) => reason)).toEqual(["too-large"]);
-});
-
-test("edits a list that is parsed in several steps", () => {
-  const items = lines(3000, (index) => `- ${index === 2500 ? "" : `a${index}`}`.trim());
-  const text = `${MANIFEST_HEADER}list:\n${items}`;
-  expect(countPauses(parseEditableText(text)).pauses).toBeGreaterThan(8);
-  const live = times(3000, (index) => `a${index}`);
-  expect(adopt(text, ["/list", live])).toBe(`list:\n${lines(3000, (index) => `- a${index}`)}`);
 });

@@ -3,17 +3,13 @@ import {
   mergeReferencedValues,
   type ReferencedText,
 } from "../../../../../src/core/manifests/inputs/values/merge.ts";
-import { finish } from "../../../../../src/core/manifests/yaml/steps.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { countPauses, slowList } from "../../../../support/manifests/steps.ts";
 
 function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "where">[]) {
   const helm = { releaseName: "db", valuesFiles: [], values };
-  return finish(
-    mergeReferencedValues(
-      helm,
-      texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
-    ),
+  return mergeReferencedValues(
+    helm,
+    texts.map((each) => ({ ...each, where: "Secret/shop/db" })),
   );
 }
 
@@ -104,12 +100,4 @@ test.each([
   const result = merge({ scalar: 1 }, referencedText);
   expect(result.ok).toBe(false);
   expect(JSON.stringify(result)).not.toContain("hunter2");
-});
-
-test("a long text is read in steps", () => {
-  const helm = { releaseName: "db", valuesFiles: [], values: {} };
-  const texts = [{ where: "Secret/shop/db", text: `a: ${slowList(4000)}` }];
-  const { result, pauses } = countPauses(mergeReferencedValues(helm, texts));
-  expect(result.ok && result.value.values["a"]).toHaveLength(4000);
-  expect(pauses).toBeGreaterThan(5);
 });
