@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 import { decodeRelease, listRecords } from "../../../../src/agent/source/release/helm-storage.ts";
-import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";

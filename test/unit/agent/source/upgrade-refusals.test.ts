@@ -35,6 +35,14 @@ function valuesOf(agent, ...names) {
   return names.map((name) => agent.cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`))?.data.x);
 }
 
+function filesWith(image) {
+  const containers = [{ name: "web", image, envFrom: [{ configMapRef: { name: "c" } }] }];
+  const metadata = { name: "web", annotations: { "lockstep.dev/restart": "on" } };
+  const spec = { selector: {}, template: { spec: { containers } } };
+  const web = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec };
+  return { ...FILES, [A]: JSON.stringify(web) };
+}
+
 function child(name, spec = {}) {
   const document = stackDocument(name, { source: { path: name }, namespace: "shop", ...spec });
   return { [`clusters/prod/${name}.yaml`]: document };
@@ -95,13 +103,6 @@ describe("a plain top-level stack", () => {
   });
 
   test("restarts a held workload for a changed ConfigMap, with its stored revision", async () => {
-    function filesWith(image) {
-      const containers = [{ name: "web", image, envFrom: [{ configMapRef: { name: "c" } }] }];
-      const metadata = { name: "web", annotations: { "lockstep.dev/restart": "on" } };
-      const spec = { selector: {}, template: { spec: { containers } } };
-      const web = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec };
-      return { ...FILES, [A]: JSON.stringify(web) };
-    }
     const agent = await runParent(filesWith("web:old"), PLAIN);
     await stopEarlierVersion(agent);
     agent.repository("prod").replaceTip(filesWith("web:new"));
