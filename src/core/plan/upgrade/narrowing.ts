@@ -75,7 +75,7 @@ function listAwaited(hold: StoredHold, { objects }: Plan): readonly string[] {
 /** Without a stored revision, only the ownership of a field shows a difference, and an edit would hide that. */
 function listUnknown({ objects }: Plan): readonly string[] {
   return objects
-    .filter((each) => each.isDriftUnknown && hasUpgradeHold(each))
+    .filter((each) => hasUpgradeHold(each) && each.pending?.live && !each.pending.applied)
     .filter(({ nextHistory }) => nextHistory.appliedDigest === undefined)
     .map(keyOf);
 }

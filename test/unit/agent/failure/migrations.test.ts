@@ -48,7 +48,7 @@ async function start(task: JsonObject) {
       const rollouts = parseRollouts(stateText(agent.cluster, "web", "rollouts"))
         .map((record) => JSON.stringify({ ...record, migrations: undefined, tasks: undefined }))
         .join("\n");
-      await agent.editState("web", { rollouts });
+      await agent.editState("web", { rollouts, version: "6" });
       await agent.install({ prod: agent.prod });
     },
   };

@@ -215,12 +215,11 @@ test.each([
   ["has another line of build numbers", "1.4.0.17", "1.4.0.18"],
   ["has a hash", A, B],
 ])(
-  "a four-part dependent that is ahead already keeps deploying if its target %s",
+  "a four-part dependent that is ahead is held like any other, if its target %s",
   async (_, first, second) => {
     const agent = await runTaggedShop(shop(first, "1.4.0.41", after("")));
     await agent.release(shop(first, "1.4.0.41"));
-    expect(await agent.release(shop(second, "1.4.0.42"))).toBe("db, api");
-    expect(await agent.release(shop(first, "1.4.0.41"))).toBe("api, db");
+    expect(await agent.release(shop(second, "1.4.0.42"))).toBe("db");
   },
 );
 

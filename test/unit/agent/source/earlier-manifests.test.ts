@@ -9,7 +9,7 @@ async function readOne({ setup, source }, commit, readManifests) {
     store,
     inputs: source.inputs,
     readManifests,
-    earlierDigests: { findInputs: async () => [] },
+    state: { rollouts: [] },
   });
   return (await reader.read(commit, new Map([["ConfigMap/shop/a", undefined]]))).get(
     "ConfigMap/shop/a",

@@ -47,20 +47,6 @@ async function writeAhead(
   await state.writeAhead({ revision, scope: scopeOf(ids, "agents") }, () => true);
 }
 
-test("a command leaves the edition of an older agent as it is, and a leader's revision raises it", async () => {
-  const { reconciler, cluster } = openFakeStack();
-  await writeAhead(reconciler, { ids: [], revision: "c0ffee" });
-  cluster.objects.get(keyFrom(STATE)).data.upgrade = '{"edition":2}';
-  reconciler.state.invalidate();
-  function edition() {
-    return JSON.parse(cluster.objects.get(keyFrom(STATE)).data.upgrade).edition;
-  }
-  await reconciler.state.write(() => ({ requestedSync: "c0ffee" }));
-  expect(edition()).toBe(2);
-  await writeAhead(reconciler, { ids: [], revision: "decade" });
-  expect(edition()).toBeGreaterThan(2);
-});
-
 describe("writeAhead", () => {
   test("records every kind and namespace before anything is created in them", async () => {
     const { reconciler, cluster } = openFakeStack();

@@ -66,6 +66,7 @@ test.each([
     const document = JSON.parse(stateText(fake.cluster, "shop", "status.json"));
     Object.assign(document.stacks[0], { promotion, promotionLog: undefined });
     setStateText(fake.cluster, "shop", "status.json", JSON.stringify(document));
+    setStateText(fake.cluster, "shop", "version", "3");
     const next = openPromotingStack({ reuseFrom: fake });
     runFakeStack(next);
     await fake.clock.advance(59_000);

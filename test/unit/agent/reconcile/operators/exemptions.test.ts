@@ -117,19 +117,18 @@ test.each([
   expect(replicasOf(stack)).toBe(expected);
 });
 
-test("after an upgrade, replicas that an earlier version left at zero wait for the next commit", async () => {
+test("after an upgrade, replicas that an earlier version left at zero wait for a change of the workload", async () => {
   const stack = new OperatedStack();
   stack.put(CANARY);
   await stack.commit(WEB);
   await scaleToZero(stack, "flagger");
-  await stopEarlierVersion(
-    { cluster: stack.cluster, uninstall: async () => stack.restartAgent() },
-    2,
-  );
+  await stopEarlierVersion({ cluster: stack.cluster, uninstall: async () => stack.restartAgent() });
   stack.cluster.remove(CANARY_ID);
   await stack.settle();
   expect([replicasOf(stack), stack.status.inSync]).toEqual([0, false]);
   await stack.commit(WEB, OTHER);
+  expect(replicasOf(stack)).toBe(0);
+  await stack.commit({ ...WEB, metadata: { ...WEB.metadata, labels: { changed: "yes" } } }, OTHER);
   expect(replicasOf(stack)).toBe(1);
 });
 
