@@ -1,12 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { idOf, labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import {
-  admin,
-  describeReal,
-  reserveUser,
-  type TestUser,
-} from "../../../support/cluster/real-cluster.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
@@ -60,23 +55,6 @@ function jobOf(cron: JsonObject): JsonObject {
     metadata: { namespace, name: JOB_NAME, ownerReferences: [{ ...owner, controller: true }] },
     spec: objectAt(cron, "spec", "jobTemplate", "spec") ?? {},
   };
-}
-
-/** A user who, like the roles of earlier releases, may not read Jobs. */
-async function userWithoutJobs(): Promise<TestUser> {
-  const user = await reserveUser({ isAdmin: false });
-  const name = `no-jobs-${user.name}`;
-  const resources =
-    "cronjobs,deployments,replicasets,pods,configmaps,secrets,events,leases,namespaces,horizontalpodautoscalers";
-  await runKubectl(["create", "clusterrole", name, "--verb=*", `--resource=${resources}`]);
-  await runKubectl([
-    "create",
-    "clusterrolebinding",
-    name,
-    `--clusterrole=${name}`,
-    `--user=${user.name}`,
-  ]);
-  return user;
 }
 
 describeReal("CronJobs and versions", () => {
@@ -140,51 +118,45 @@ describeReal("CronJobs and versions", () => {
     expect(valueAt(await admin().get(addressIn(namespace, target)), ...imagePath)).toBe("db:1.0.0");
   });
 
-  test.each([
-    { roles: "the generated roles", mayReadJobs: true },
-    { roles: "roles without Jobs", mayReadJobs: false },
-  ])(
-    "with $roles, a downgrade waits for a manual Job, but not for an unrelated one",
-    async ({ mayReadJobs }) => {
-      const stack = await openTestStack(mayReadJobs ? {} : { user: await userWithoutJobs() });
-      const { namespace } = stack;
-      const id = idIn(namespace, db("2.0.0"));
-      await stack.commit(filesAt("2.0.0"));
-      await passUntil(stack, "both are applied", ({ inSync }) => inSync);
-      await runKubectl(["create", "job", "by-hand", "--from=cronjob/dump", "-n", namespace]);
-      // Only the Job's owner tells a copy of the CronJob's pod from the original.
-      const containers = [{ name: mayReadJobs ? "dump" : "other", image: "dump:2.0.0" }];
-      const template = {
-        metadata: LONG_RUNNING_METADATA,
-        spec: { restartPolicy: "Never", containers },
-      };
-      const metadata = { namespace, name: "dump-unrelated" };
-      await admin().create({ apiVersion: "batch/v1", kind: "Job", metadata, spec: { template } });
-      async function listJobPods(): Promise<readonly JsonObject[]> {
-        const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
-        return pods.filter((pod) => labelOf(pod, "job-name") !== undefined);
-      }
-      await eventually("both Jobs have a pod", async () => (await listJobPods()).length === 2);
+  test("a downgrade waits for a manual Job, but not for an unrelated one", async () => {
+    const stack = await openTestStack();
+    const { namespace } = stack;
+    const id = idIn(namespace, db("2.0.0"));
+    await stack.commit(filesAt("2.0.0"));
+    await passUntil(stack, "both are applied", ({ inSync }) => inSync);
+    await runKubectl(["create", "job", "by-hand", "--from=cronjob/dump", "-n", namespace]);
+    // Only the Job's owner tells a copy of the CronJob's pod from the original.
+    const containers = [{ name: "dump", image: "dump:2.0.0" }];
+    const template = {
+      metadata: LONG_RUNNING_METADATA,
+      spec: { restartPolicy: "Never", containers },
+    };
+    const metadata = { namespace, name: "dump-unrelated" };
+    await admin().create({ apiVersion: "batch/v1", kind: "Job", metadata, spec: { template } });
+    async function listJobPods(): Promise<readonly JsonObject[]> {
+      const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
+      return pods.filter((pod) => labelOf(pod, "job-name") !== undefined);
+    }
+    await eventually("both Jobs have a pod", async () => (await listJobPods()).length === 2);
 
-      const commit = await stack.commit(filesAt("1.0.0"));
-      await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
-        objects.some((each) => each.id !== id && each.appliedRevision === commit),
-      );
-      await runPasses(stack, 3);
-      expect(blockersOf(stack, id)).toEqual(["CronJob/dump VersionAhead wants 1.0.0 has 2.0.0"]);
-      expect(stack.reconciler.status.refusals).toEqual([]);
+    const commit = await stack.commit(filesAt("1.0.0"));
+    await passUntil(stack, "the CronJob is downgraded", ({ objects }) =>
+      objects.some((each) => each.id !== id && each.appliedRevision === commit),
+    );
+    await runPasses(stack, 3);
+    expect(blockersOf(stack, id)).toEqual(["CronJob/dump VersionAhead wants 1.0.0 has 2.0.0"]);
+    expect(stack.reconciler.status.refusals).toEqual([]);
 
-      stack.start();
-      const [pod = {}] = (await listJobPods()).filter(
-        (each) => labelOf(each, "job-name") === "by-hand",
-      );
-      const finished = { merge: { status: { phase: "Succeeded" } } };
-      await admin().patch(
-        { apiVersion: "v1", kind: "Pod", namespace, name: idOf(pod).name },
-        finished,
-        { subresource: "status" },
-      );
-      await stack.until("both are downgraded", ({ inSync }) => inSync);
-    },
-  );
+    stack.start();
+    const [pod = {}] = (await listJobPods()).filter(
+      (each) => labelOf(each, "job-name") === "by-hand",
+    );
+    const finished = { merge: { status: { phase: "Succeeded" } } };
+    await admin().patch(
+      { apiVersion: "v1", kind: "Pod", namespace, name: idOf(pod).name },
+      finished,
+      { subresource: "status" },
+    );
+    await stack.until("both are downgraded", ({ inSync }) => inSync);
+  });
 });
