@@ -158,8 +158,8 @@ export class HelmRecorder {
       return undefined;
     }
     const record = this.#findRollout(snapshot);
-    // An upgrade of the agent alone is no new revision of the release.
-    if (record === undefined && isHeldByUpgrade(status)) return undefined;
+    // A record would show the held changes as deployed.
+    if (isHeldByUpgrade(status)) return undefined;
     const progress = assessProgress(status, results);
     const outcome = findReleaseOutcome(record, progress, declaresChildren(config));
     if (outcome === undefined) return undefined;

@@ -9,7 +9,7 @@ import {
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
+import { readStatus, saysInSync } from "../../core/plan/inventory/stored-status.ts";
 import {
   ACTIONS_MAX,
   describeAction,
@@ -113,18 +113,18 @@ async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<st
 }
 
 /**
- * Ends the hold after an upgrade of the agent, for the stack and its descendants. A command that itself performs the
- * upgrade does not, because nobody has seen what is held. Nor does one on a suspended stack.
+ * Asks the stack and its descendants to end their holds after an upgrade of the agent. A command that itself performs
+ * the upgrade does not, because nobody has seen what is held.
  * @throws {ClusterError}
  */
 export async function releaseUpgradeHold({ state }: Reconciler): Promise<void> {
   const { live } = await state.read();
-  if (live === undefined || stateVersionOf(live) < STATE_VERSION || state.suspension) return;
-  await state.request(({ upgrade }) =>
-    upgrade === undefined
-      ? {}
-      : { upgrade: JSON.stringify({ ...parseUpgrade(upgrade), isSynced: true }) },
-  );
+  if (live === undefined || stateVersionOf(live) < STATE_VERSION) return;
+  await state.request(({ status, upgrade }) => {
+    if (upgrade === undefined || saysInSync(status)) return {};
+    const { syncs = 0, ...record } = parseUpgrade(upgrade);
+    return { upgrade: JSON.stringify({ ...record, syncs: syncs + 1 }) };
+  });
 }
 
 /**

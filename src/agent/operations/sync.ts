@@ -241,7 +241,10 @@ export async function isSyncFinished(
     stack.state.current?.content.requestedSync === tip &&
     !isTipRejected(status) &&
     (status.rollback ?? status.window) === undefined;
-  const isReleasePending = stack.state.isSyncedSinceUpgrade && isHeldByUpgrade(status);
+  const isReleasePending =
+    stack.state.syncsSinceUpgrade > 0 &&
+    !(status.suspended ?? status.rollback) &&
+    isHeldByUpgrade(status);
   return (
     !isManualSyncPending &&
     !isReleasePending &&

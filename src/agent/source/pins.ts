@@ -50,7 +50,7 @@ export interface PinDeps extends UpgradeHoldDeps {
     | "ancestorHistories"
     | "current"
     | "hasResumed"
-    | "isSyncedSinceUpgrade"
+    | "syncsSinceUpgrade"
     | "isWritable"
     | "read"
     | "readStatus"

@@ -41,7 +41,7 @@ import type { RevisionRestorer } from "./revision-restorer.ts";
 export interface UpgradeHoldDeps {
   readonly state: Pick<
     InheritingStateStore,
-    "current" | "isSyncedSinceUpgrade" | "isWritable" | "rollouts" | "write"
+    "current" | "isWritable" | "rollouts" | "suspension" | "syncsSinceUpgrade" | "write"
   >;
   readonly queue: Pick<WorkQueue, "requestPass">;
   /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
@@ -86,8 +86,7 @@ export class UpgradeHold {
 
   get forPlanner(): Pick<Snapshot, "upgrade" | "upgradedAt"> {
     const { from, hold } = this.#record;
-    const isSynced = hold !== undefined && this.#deps.state.isSyncedSinceUpgrade;
-    return { upgrade: hold && this.#toSnapshot(hold, this.#applied, isSynced), upgradedAt: from };
+    return { upgrade: hold && this.#toSnapshot(hold, this.#applied), upgradedAt: from };
   }
 
   /** The `content` of the stored revision that held objects run. */
@@ -129,7 +128,7 @@ export class UpgradeHold {
     const hold = await this.#assess(record.hold, tip, pin);
     this.hasComparisonFailed = hold === "unknown";
     if (hold !== "unknown" && tip && !pin) this.#reviewed = { tip, isActive: true };
-    const next = hold === "unknown" ? record.hold : hold;
+    const next = this.#followSync(hold === "unknown" ? record.hold : hold, pin);
     this.#applied ??= await this.#readApplied(next);
     await this.#update({ ...record, from: record.from ?? next.commit, hold: next });
   }
@@ -178,7 +177,9 @@ export class UpgradeHold {
     const record = parseUpgrade(text);
     // `sync` changes the text too, and keeps the hold.
     const isSameHold = dequal(record.hold, this.#stored.record.hold);
-    this.#record = isSameHold ? { ...record, ...this.#record } : record;
+    this.#record = isSameHold
+      ? { ...this.#record, ...(record.syncs && { syncs: record.syncs }) }
+      : record;
     if (!isSameHold) [this.#reviewed, this.#applied] = [undefined, undefined];
     this.#stored = { text, record };
   }
@@ -210,6 +211,15 @@ export class UpgradeHold {
     const isNew = (from ?? hold) === undefined && state.current?.content.revision === "";
     const isHeld = isNew && tip && isHeldByParent() === true && compareDeclarations() !== "changed";
     return isHeld ? { ...this.#record, hold: FULL_HOLD } : this.#record;
+  }
+
+  /** A sync that cannot apply the tip releases nothing, or the difference would follow unasked after `resume`. */
+  #followSync(hold: StoredHold, pin: Pin | undefined): StoredHold {
+    const { suspension, syncsSinceUpgrade: syncs } = this.#deps.state;
+    if (syncs <= (hold.missedSyncs ?? 0)) return hold;
+    const isPaused = suspension !== undefined || pin?.cause === "rollback";
+    if (isPaused) return { ...hold, missedSyncs: syncs };
+    return hold.isReviewed ? releaseAll(hold) : hold;
   }
 
   /** Only a user can end a rejection, so whatever differs from the running revision afterwards is their change. */
@@ -354,10 +364,9 @@ function withChanges(hold: StoredHold, changed: readonly string[] | "all"): Stor
 function toSnapshot(
   hold: StoredHold,
   applied: Applied | undefined,
-  isSynced: boolean,
 ): NonNullable<Snapshot["upgrade"]> {
   return {
-    holds: isSynced ? () => false : coverageOf(hold),
+    holds: coverageOf(hold),
     applied: new Map(hold.differing.map((key) => [key, applied?.get(key) ?? "lost"])),
     done: new Set(hold.done),
     isAhead: hold.isAhead === true,

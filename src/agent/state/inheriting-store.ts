@@ -88,9 +88,9 @@ export class InheritingStateStore extends StateStore {
   readonly #readSuspensionInGit = memoize(
     ({ status }: StoredState) => readStatus(status)?.suspendedInGit,
   );
-  /** Whether a stack was synced since the agent's upgrade, and which of its children wait for its sync. */
+  /** How often a stack was synced since the agent's upgrade, and which of its children wait for its sync. */
   readonly #readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
-    isSynced: parseUpgrade(upgrade).isSynced === true,
+    syncs: parseUpgrade(upgrade).syncs ?? 0,
     children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
   }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
@@ -160,11 +160,11 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
-  /** Whether someone has synced the stack or an ancestor since the agent was upgraded. */
-  get isSyncedSinceUpgrade(): boolean {
+  /** How often someone has synced the stack or an ancestor since the agent was upgraded. */
+  get syncsSinceUpgrade(): number {
     const { lineage = [] } = this.#setup.config.parent ?? {};
     const states = [this.#lastKnownState, ...lineage.map((name) => this.#contentOf(name))];
-    return states.some((each) => each && this.#readWaits(each).isSynced);
+    return states.reduce((sum, each) => sum + (each ? this.#readWaits(each).syncs : 0), 0);
   }
 
   /** Whether the stack writes only in a sync: it is manual, or an ancestor has yet to apply its declaration. */
@@ -312,7 +312,7 @@ export class InheritingStateStore extends StateStore {
         each?.requestedSync,
         each?.approvedContent,
         each?.requestedPrune,
-        each && this.#readWaits(each).isSynced,
+        each && this.#readWaits(each).syncs,
         each && [...this.#readWaits(each).children],
         each?.keptBecause,
         config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),

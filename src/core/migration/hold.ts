@@ -11,8 +11,7 @@ import { coverageOf, parseUpgrade, type StoredHold } from "./upgrade-record.ts";
  * differently. What an earlier upgrade holds stays held.
  */
 export function withUpgradeHold(data: StateData): StateData {
-  const { hold: stored, isSynced } = parseUpgrade(data["upgrade"]);
-  const earlier = isSynced ? undefined : stored;
+  const { hold: earlier } = parseUpgrade(data["upgrade"]);
   const found = findHold(data);
   const hold = found && earlier ? carryForward(earlier, found) : (found ?? earlier);
   const from = hold === undefined ? data["revision"] : hold.commit;

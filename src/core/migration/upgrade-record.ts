@@ -32,6 +32,8 @@ const holdSchema = z.object({
   stored: z.string().exactOptional(),
   /** The children that were starting, rolling out or being removed. `all` once each has a hold of its own. */
   busyChildren: z.union([keys, z.literal("all")]).exactOptional(),
+  /** How many `syncs` of the stack and its ancestors came while it was suspended or rolled back. */
+  missedSyncs: z.int().exactOptional(),
   /** When the stack was last installed again from scratch. */
   reinstalledAtMs: z.number().exactOptional(),
 });
@@ -45,8 +47,8 @@ export const FULL_HOLD: StoredHold = { released: [], refused: [], differing: [],
 const upgradeSchema = z.object({
   /** The commit at which the hold began. */
   from: z.string().exactOptional(),
-  /** Someone has run `sync` since the upgrade, which releases the stack and its descendants. */
-  isSynced: z.literal(true).exactOptional(),
+  /** How often someone has run `sync` since. Each time releases the stack and its descendants. */
+  syncs: z.int().exactOptional(),
   hold: holdSchema.exactOptional(),
 });
 

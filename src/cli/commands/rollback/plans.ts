@@ -103,7 +103,8 @@ function withObstacles(
       plans,
       // The objects of a child that comes back are unknown.
       (id) => changing.has(id) || restoredChildren.length > 0,
-    ),
+      // What an upgrade holds has not moved forward.
+    ).filter(({ code }) => code !== "HeldAfterUpgrade"),
   ];
   return {
     ...document,

@@ -6,6 +6,7 @@ import type { DriftDecision } from "../drift/detection.ts";
 import { decideHotfix } from "../drift/hotfix.ts";
 import { findDriftToRevert, isWritable } from "../drift/revert.ts";
 import { modeOf, NO_SELF_HEAL } from "../model/mode.ts";
+import { isHeldAfterUpgrade } from "../policy/upgrade.ts";
 import { findPause } from "./pause.ts";
 
 /**
@@ -23,7 +24,10 @@ export function withHookPause(
   if (!(isDrifted || item.isPending) || isAlwaysEnforced(item)) return item;
   const { stage, objects, endsAtMs } = context.computeOncePerPlan(findPause);
   if (stage === "none") return item;
-  const isChanged = hasChange(item, context.snapshot.memos);
+  const isHeld = isHeldAfterUpgrade(item.key, context.snapshot);
+  // No apply follows the hooks, so only a revert can undo an edit.
+  if (isHeld && stage === "apply") return item;
+  const isChanged = !isHeld && hasChange(item, context.snapshot.memos);
   if (objects !== "all" && !objects.has(item.key) && !isChanged) return item;
   const hookPause = { stage, isDrifted, endsAtMs };
   if (stage !== "apply") return { ...item, hookPause };

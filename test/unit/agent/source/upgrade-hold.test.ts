@@ -140,6 +140,17 @@ describe("a Kustomization that the new rules render differently", () => {
     expect(["a", "b"].map((name) => live(agent, name).data.x)).toEqual(["old", "1"]);
   });
 
+  test("keeps its hold through a sync of its parent while it is suspended", async () => {
+    const agent = await runFlux();
+    await upgrade(agent, DIFFERENCE);
+    await agent.editState("web", { suspendedSince: "2026-01-01T00:00:00Z" });
+    await sync(agent, "prod");
+    await agent.editState("web", { suspendedSince: "" });
+    expect(heldIn(agent, "web")).toEqual(["ConfigMap/shop/a"]);
+    await sync(agent, "prod");
+    expect(live(agent, "a").data.x).toBe("new");
+  });
+
   test("applies nothing new to a held object that is edited, if no revision is stored", async () => {
     const agent = await runFlux();
     const writes = await upgrade(agent, DIFFERENCE);
@@ -332,6 +343,26 @@ describe("an Application with hooks", () => {
     agent.cluster.put(editObject(live(agent, "b"), "hook", { data: { x: "stopped" } }));
     await finishJobs(agent);
     await finishJobs(agent);
+    expect(agent.values()).toEqual({ a: "2", b: "1" });
+  });
+
+  test("reverts an edit of a held object once a commit's pre-hook has ended", async () => {
+    const files = {
+      "clusters/prod/web.yaml": application("web"),
+      "web/a.yaml": configMapText("a", "1"),
+      "web/b.yaml": configMapText("b", "1"),
+      "web/stop.yaml": job("stop", { "helm.sh/hook": "pre-upgrade" }),
+    };
+    const agent = await runArgoParent(files);
+    await finishJobs(agent);
+    await stopEarlierVersion(agent);
+    const reading = { "web/b.yaml": configMapText("b", "new") };
+    agent.repository("prod").replaceTip({ ...files, ...reading });
+    await start(agent);
+    await agent.push({ ...reading, "web/a.yaml": configMapText("a", "2") });
+    await finishJobs(agent);
+    agent.cluster.put(editObject(live(agent, "b"), "kubectl-edit", { data: { x: "edited" } }));
+    await agent.clock.advance(10_000);
     expect(agent.values()).toEqual({ a: "2", b: "1" });
   });
 

@@ -86,7 +86,7 @@ describe("a plain top-level stack", () => {
     expect(valuesOf(agent, "a")).toEqual(["is-newer"]);
   });
 
-  test("reverts an edit of a held object to its stored revision, also after a commit and a restart", async () => {
+  test("reverts an edit and a deletion of a held object to its stored revision, also after a commit and a restart", async () => {
     const agent = await runParent(FILES, PLAIN);
     await stopEarlierVersion(agent);
     agent.repository("prod").replaceTip({ ...FILES, [A]: configMapText("a", "new") });
@@ -98,6 +98,9 @@ describe("a plain top-level stack", () => {
     agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
     await agent.clock.advance(10_000);
     expect(valuesOf(agent, "a", "c")).toEqual(["1", "2"]);
+    agent.cluster.remove("ConfigMap/shop/a");
+    await agent.clock.advance(10_000);
+    expect([valuesOf(agent, "a"), heldIn(agent, "prod")]).toEqual([["1"], ["ConfigMap/shop/a"]]);
     await sync(agent, "prod");
     expect(valuesOf(agent, "a")).toEqual(["new"]);
   });

@@ -16,7 +16,7 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   if (!isHeldAfterUpgrade(item.key, snapshot) || item.manifest.hook?.isTask === true) return PASS;
   // Such an object is written only while a hook that needs it is due.
   if (isSideHook(item.manifest.hook) || item.manifest.isRenewal === true) return PASS;
-  if (item.live === undefined) return checkCreate(item, snapshot);
+  if (item.live === undefined) return checkCreate(item, write.kind, snapshot);
   // Taking back what a former operator has set is a change, although it looks like a revert.
   if ((item.unmanaged.exemptions?.formerOperators ?? []).length > 0) {
     return blockWith([upgradeBlocker(item, "change it")], "event");
@@ -26,7 +26,15 @@ export function checkUpgradeHold({ item, write, context }: WriteSubject): ApplyC
   return blockWith([upgradeBlocker(item, "change it")], "event");
 }
 
-function checkCreate(item: ObjectState, { upgrade }: Snapshot): ApplyCheck {
+function checkCreate(
+  item: ObjectState,
+  kind: WriteSubject["write"]["kind"],
+  { upgrade }: Snapshot,
+): ApplyCheck {
+  if (kind === "change" && item.lastApplied.kind === "known" && !isDesiredApplied(item)) {
+    // The revert that is tried next restores it from its stored revision.
+    return blockWith([upgradeBlocker(item, "change it")], "event");
+  }
   const wasDone = upgrade?.done.has(item.key) === true;
   // A deleted object is restored even if only the new rules can render it.
   const isReinstalled = item.hook?.isInstall === true && upgrade?.isAhead !== true;
