@@ -102,7 +102,7 @@ function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: Stac
 
 function isRollbackFinished({ children, healthChecks, objects }: StackStatus): boolean {
   return (
-    withoutReady(objects).every(isSettled) &&
+    withoutReady(objects).every((each) => isSettled(each) || hasUpgradeHold(each)) &&
     healthChecks === undefined &&
     children?.rolledOut === children?.total
   );

@@ -138,6 +138,7 @@ describe("a Kustomization that the new rules render differently", () => {
     requestRollback(agent.cluster, "web", agent.clock.now());
     await agent.clock.advance(10_000);
     expect(["a", "b"].map((name) => live(agent, name).data.x)).toEqual(["old", "1"]);
+    expect(describeState(agent.statusOf("web")).text).not.toMatch(/rolling back/i);
   });
 
   test("keeps its hold through a sync of its parent while it is suspended", async () => {
