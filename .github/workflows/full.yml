@@ -43,7 +43,7 @@ jobs:
       - name: Install the Debian packages
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends age chromium docker-registry git gnupg libjemalloc2 openssh-client openssh-server prometheus
+          apt-get install -y --no-install-recommends age chromium docker-registry git gnupg libjemalloc2 openssh-client openssh-server openssl prometheus
         env:
           DEBIAN_FRONTEND: noninteractive
       - run: npm ci

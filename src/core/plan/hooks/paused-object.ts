@@ -24,21 +24,21 @@ export function withHookPause(
   if (!(isDrifted || item.isPending) || isAlwaysEnforced(item)) return item;
   const { stage, objects, endsAtMs } = context.computeOncePerPlan(findPause);
   if (stage === "none") return item;
-  const isHeld = isHeldAfterUpgrade(item.key, context.snapshot);
-  // No apply follows the hooks, so only a revert can undo an edit.
-  if (isHeld && stage === "apply") return item;
-  const isChanged = !isHeld && hasChange(item, context.snapshot.memos);
+  const isChanged = hasChange(item, context.snapshot.memos);
   if (objects !== "all" && !objects.has(item.key) && !isChanged) return item;
   const hookPause = { stage, isDrifted, endsAtMs };
   if (stage !== "apply") return { ...item, hookPause };
   const applied = withSelfHeal(item, context);
   const driftToRestore = drift && decideHotfix(item, drift, context.snapshot).drift;
-  const hasDriftToRestore = mayBeDrifted(item, driftToRestore);
-  const willBeApplied =
-    isWritable(applied) &&
-    applied.skipStatus.skip === undefined &&
-    (isChanged || (applied.selfHeals !== false && hasDriftToRestore));
-  return willBeApplied ? { ...applied, hookPause } : item;
+  const needsApply =
+    isChanged || (applied.selfHeals !== false && mayBeDrifted(item, driftToRestore));
+  return needsApply && mayBeApplied(applied, context) ? { ...applied, hookPause } : item;
+}
+
+/** No apply follows the hooks for an object that an upgrade holds, so a revert must undo its drift. */
+function mayBeApplied(item: ObjectState, { snapshot }: PlanContext): boolean {
+  const isSkipped = item.skipStatus.skip !== undefined;
+  return isWritable(item) && !isSkipped && !isHeldAfterUpgrade(item.key, snapshot);
 }
 
 function mayBeDrifted(item: ObjectState, drift: DriftDecision | undefined): boolean {

@@ -128,7 +128,7 @@ test("after an upgrade, replicas that an earlier version left at zero wait for a
   expect([replicasOf(stack), stack.status.inSync]).toEqual([0, false]);
   await stack.commit(WEB, OTHER);
   expect(replicasOf(stack)).toBe(0);
-  await stack.commit({ ...WEB, metadata: { ...WEB.metadata, labels: { changed: "yes" } } }, OTHER);
+  await stack.commit({ ...WEB, metadata: { name: "web", labels: { changed: "yes" } } }, OTHER);
   expect(replicasOf(stack)).toBe(1);
 });
 
