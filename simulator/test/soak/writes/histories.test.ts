@@ -16,6 +16,15 @@ import { DEPLOYMENTS, PODS, STATEFUL_SETS } from "../objects/workload-content.ts
 /** The random seed. It is fixed, so that only a code change can cause a failure. */
 const SEED = 20;
 
+const HISTORIES = await Promise.all([
+  historiesOf(CONFIG_MAPS, 70),
+  historiesOf(DEPLOYMENTS, 140),
+  historiesOf(SERVICES, 80),
+  historiesOf(WIDGETS, 110),
+  historiesOf(STATEFUL_SETS, 60),
+  historiesOf(PODS, 40),
+]);
+
 describeBoth("random histories of 20 writes by four managers", (servers) => {
   // oxlint-disable-next-line vitest/no-hooks -- all histories share one CRD
   beforeAll(async () => {
@@ -23,38 +32,31 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
     await Promise.all([defineWidgets(real), defineWidgets(embedded)]);
   });
 
-  test.concurrent.each([
-    ...historiesOf(CONFIG_MAPS, 70),
-    ...historiesOf(DEPLOYMENTS, 140),
-    ...historiesOf(SERVICES, 80),
-    ...historiesOf(WIDGETS, 110),
-    ...historiesOf(STATEFUL_SETS, 60),
-    ...historiesOf(PODS, 40),
-  ])("responds like the real server: $title", async ({ title, writes }) => {
-    const history = scenario(title, async (client) => runHistory(client, writes));
-    const { real, embedded } = await runOnBoth(history, servers());
-    const end = lengthToFirstDifference(real, embedded);
-    expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
-      real.slice(0, end).map(withoutWarnings),
-    );
-    expect(unexpectedWarnings(real.slice(0, end), embedded)).toEqual([]);
-  });
+  test.concurrent.each(HISTORIES.flat())(
+    "responds like the real server: $title",
+    async ({ title, writes }) => {
+      const history = scenario(title, async (client) => runHistory(client, writes));
+      const { real, embedded } = await runOnBoth(history, servers());
+      const end = lengthToFirstDifference(real, embedded);
+      expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
+        real.slice(0, end).map(withoutWarnings),
+      );
+      expect(unexpectedWarnings(real.slice(0, end), embedded)).toEqual([]);
+    },
+  );
 });
 
 /**
  * Generates sequences of random writes ("histories") to one object of this kind: `count` of them in
  * a soak run, and a tenth of that otherwise.
  */
-function historiesOf(
-  kind: KindContent,
-  count: number,
-): readonly { readonly title: string; readonly writes: Parameters<typeof runHistory>[1] }[] {
-  return fc
-    .sample(historyOf(kind), {
-      numRuns: suiteSize({ sample: Math.ceil(count / 10), soak: count }),
-      seed: SEED,
-    })
-    .map((writes, index) => ({ title: `history ${index + 1} of ${kind.title}`, writes }));
+async function historiesOf(kind: KindContent, count: number) {
+  const numRuns = suiteSize({ sample: Math.ceil(count / 10), soak: count });
+  const histories = await fc.sample(historyOf(kind), { numRuns, seed: SEED });
+  return histories.map((writes, index) => ({
+    title: `history ${index + 1} of ${kind.title}`,
+    writes,
+  }));
 }
 
 /**

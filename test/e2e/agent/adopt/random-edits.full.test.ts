@@ -149,7 +149,10 @@ async function editAll(shop: GiteaStack, round: number, seed: number) {
       minLength: 1,
       maxLength: index < 3 ? 3 : 2,
     });
-    const [names] = sample(noBias(choice), { seed: seed * 1_000 + round * 10 + index, numRuns: 1 });
+    const [names] = await sample(noBias(choice), {
+      seed: seed * 1_000 + round * 10 + index,
+      numRuns: 1,
+    });
     const edit = await eventually("the edit meets no conflict", async () => {
       const { address, object } = await read(shop, row);
       const before = contentOf(object);
