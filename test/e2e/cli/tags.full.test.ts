@@ -34,11 +34,11 @@ function shop(tag: string) {
   };
 }
 
-/** Their build numbers are unrelated. */
+/** Four-part versions. */
 function tools(build: number) {
   return {
     "queue.json": app("queue", `1.4.0.${build}`),
-    "worker.json": app("worker", `1.4.0.${build + 24}`, "queue"),
+    "worker.json": app("worker", `1.4.0.${build}`, "queue"),
   };
 }
 
