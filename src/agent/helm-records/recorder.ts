@@ -157,9 +157,9 @@ export class HelmRecorder {
       this.#failure = undefined;
       return undefined;
     }
-    const record = this.#findRollout(snapshot);
     // A record would show the held changes as deployed.
     if (isHeldByUpgrade(status)) return undefined;
+    const record = this.#findRollout(snapshot);
     const progress = assessProgress(status, results);
     const outcome = findReleaseOutcome(record, progress, declaresChildren(config));
     if (outcome === undefined) return undefined;

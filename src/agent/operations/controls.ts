@@ -114,7 +114,7 @@ async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<st
 
 /**
  * Asks the stack and its descendants to end their holds after an upgrade of the agent. A command that itself performs
- * the upgrade does not, because nobody has seen what is held.
+ * the upgrade does not, because the held changes have not been shown yet.
  * @throws {ClusterError}
  */
 export async function releaseUpgradeHold({ state }: Reconciler): Promise<void> {

@@ -1,4 +1,4 @@
-// What follows a failure: retries of an install, `SyncFail` hooks, and hooks that lack a right.
+// What follows a failure: retries of an install, and `SyncFail` hooks.
 
 import { type HookState, hasFailed, type Run } from "../../manifests/hooks/state.ts";
 import { assessHealth } from "../../rollout/health/health.ts";

@@ -179,7 +179,7 @@ function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartI
 
 /**
  * Whether the marks can stay in memory until the workload or a source changes. Adding them alone
- * would be a write that nobody has asked for.
+ * would be a needless write.
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
   return (
