@@ -22,7 +22,8 @@ import {
 } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { findLive } from "../model/snapshot.ts";
-import { isSparedByRollback } from "../policy/rollback.ts";
+import { hasClaim } from "../policy/claimed-data.ts";
+import { holdsData } from "../policy/data-loss.ts";
 
 /** A Service that selects both a database that a rollback keeps, and one in the commit that it returns to. */
 export interface SharedService {
@@ -113,7 +114,7 @@ function storesData(workload: JsonObject, { snapshot: { rules } }: PlanContext):
   return (
     claimTemplatesOf(workload).length > 0 ||
     listAt(podTemplateOrPodOf(workload), "spec", "volumes").some(isWritableClaim) ||
-    (!isBuiltInKind(workload) && isSparedByRollback(workload, { rules, isRollback: true }))
+    (!isBuiltInKind(workload) && (hasClaim(workload) || holdsData(workload, rules)))
   );
 }
 
@@ -124,7 +125,8 @@ function isWritableClaim(volume: Json): boolean {
 
 function selectKeptDatabase(key: ObjectKey, context: PlanContext): JsonObject | undefined {
   const orphan = selectOrphan(key, context);
-  if (orphan === undefined || !isSparedByRollback(orphan, context.snapshot)) return undefined;
+  const { isRollback, rules } = context.snapshot;
+  if (orphan === undefined || isRollback !== true || !holdsData(orphan, rules)) return undefined;
   const hasPods =
     numberAt(orphan, "spec", "replicas") !== 0 || (statusCount(orphan, "replicas") ?? 0) > 0;
   return hasPods && storesData(orphan, context) ? orphan : undefined;

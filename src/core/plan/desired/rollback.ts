@@ -5,6 +5,7 @@ import { kindKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import { manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { findImageChangeOverData, hasNeverRolledOut } from "../policy/claimed-data.ts";
+import { holdsData } from "../policy/data-loss.ts";
 import {
   describeDowngrade,
   findDatabaseDowngrade,
@@ -12,7 +13,6 @@ import {
   warnOfDowngrade,
 } from "../policy/downgrade.ts";
 import { isProtectedKind } from "../policy/keep.ts";
-import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLossyScaleDown, type SpecChange } from "../policy/scale-down.ts";
 import { asJobResult, isPlainJob, outcomeOf } from "./job-result.ts";
 import { buildObjectState, type ObjectState } from "./object-state.ts";
@@ -42,7 +42,7 @@ export function withoutRollbackChange(
   }
   const next = withWellRun(item, snapshot, inputs);
   if (live === undefined) return withKeptVersion(next, snapshot);
-  const marked: ObjectState = isSparedByRollback(live, snapshot)
+  const marked: ObjectState = holdsData(live, snapshot.rules)
     ? { ...next, isProtectedInRollback: true }
     : next;
   return next.mode.mode === "enforce" ? protectData(marked, snapshot) : marked;

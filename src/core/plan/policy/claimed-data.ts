@@ -1,5 +1,13 @@
 import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
-import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  listAt,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
 import {
   isBuiltInKind,
   podTemplateOrPodOf,
@@ -9,8 +17,10 @@ import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import { conditionOf } from "../../rollout/status-fields.ts";
 import { imageSetOf } from "../../rollout/versions/image-history.ts";
 import type { VersionStep } from "./downgrade.ts";
-import { asksForStorage } from "./rollback.ts";
 import type { SpecChange } from "./scale-down.ts";
+
+/** Matches the names of custom resource fields that request a volume. */
+const STORAGE_FIELD = /^(?:storage|persistence|persistentVolume|volumeClaim)/i;
 
 /** Whether a workload's pods have a volume claim, or a custom resource asks for storage. */
 export function hasClaim(object: JsonObject): boolean {
@@ -20,6 +30,18 @@ export function hasClaim(object: JsonObject): boolean {
     claimTemplatesOf(object).length > 0 ||
     volumes.some((each) => valueAt(each, "persistentVolumeClaim") !== undefined)
   );
+}
+
+function asksForStorage(value: Json | undefined): boolean {
+  if (isJsonList(value)) return value.some(asksForStorage);
+  if (!isJsonObject(value)) return false;
+  return Object.entries(value).some(([key, each]) =>
+    STORAGE_FIELD.test(key) ? !isTurnedOff(each) : asksForStorage(each),
+  );
+}
+
+function isTurnedOff(field: Json | undefined): boolean {
+  return field === false || valueAt(field, "enabled") === false;
 }
 
 /** Finds an image that a change replaces in a workload with a volume claim. Any program may have upgraded its data. */

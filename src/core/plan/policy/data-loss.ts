@@ -1,45 +1,68 @@
+// The one meaning of "holds data". Prunes, removed children, recreates and rollbacks all ask `assessData`.
+
 import { CATALOGUE } from "../../catalogue/catalogue.ts";
-import { evaluateExpression } from "../../catalogue/expression/evaluation.ts";
-import { compileExpression } from "../../catalogue/schema/entries.ts";
+import { SAFE_TO_DELETE } from "../../catalogue/datastores/safe-to-delete.ts";
+import { isEntryTrue, kindPatternsOf } from "../../catalogue/schema/entries.ts";
+import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackRules } from "../model/snapshot.ts";
+import { hasClaim } from "./claimed-data.ts";
 
-const NEVER_RECREATED = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
+type DataRules = Pick<StackRules, "neverRecreate">;
 
-/** Deleting an object of these kinds also deletes other objects, or data that cannot be restored. */
-export const DATA_LOSS_BY_KIND: ReadonlyMap<string, string> = new Map([
-  ["CustomResourceDefinition.apiextensions.k8s.io", "all objects of its kind would be deleted too"],
-  ["Namespace", "everything in it would be deleted too"],
-  ["PersistentVolume", "its storage would be deleted too, unless its reclaim policy is Retain"],
-  ["PersistentVolumeClaim", "its volume would be deleted too, unless the reclaim policy is Retain"],
-]);
+/** What the deletion of an object does to its data. */
+type DataFate =
+  | { readonly kind: "none" }
+  /** The data outlives the object, as a StatefulSet's claims do by default. */
+  | { readonly kind: "stays" }
+  | { readonly kind: "lost"; readonly reason: string }
+  /** No rule knows the kind, but the object shows signs of data. */
+  | { readonly kind: "unknown"; readonly reason: string };
 
-/** Whether the object's kind stores data, even if that would outlive the object. */
-export function holdsData(
-  live: JsonObject,
-  { neverRecreate = [] }: Pick<StackRules, "neverRecreate">,
-): boolean {
-  const key = kindKey(idOf(live));
-  return (
-    DATA_LOSS_BY_KIND.has(key) ||
-    [...neverRecreate, ...NEVER_RECREATED].some(({ kind }) => kind === key)
-  );
-}
+const KNOWN_STORES = CATALOGUE.flatMap(({ apply }) => apply?.neverRecreate ?? []);
 
 /**
- * Describes the data that deleting a live object destroys; `undefined` if no loss is known. A
- * configured `neverRecreate` entry overrides the catalogue's entry for that kind. An `unless`
- * expression rules out data loss only if its result is true, not if it is unknown.
+ * A configured `neverRecreate` entry overrides the catalogue's for that kind. Its `unless` rules out a loss
+ * only if it is true, not if it is unknown.
  */
-export function findDataLoss(
-  live: JsonObject,
-  { neverRecreate = [] }: StackRules,
-): string | undefined {
+export function assessData(live: JsonObject, { neverRecreate = [] }: DataRules): DataFate {
   const key = kindKey(idOf(live));
-  const entry = [...neverRecreate, ...NEVER_RECREATED].find(({ kind }) => kind === key);
-  const unless = compileExpression(entry?.unless);
-  const isSafe = unless !== undefined && evaluateExpression(unless, live) === "true";
-  return DATA_LOSS_BY_KIND.get(key) ?? (isSafe ? undefined : entry?.reason);
+  const store = [...neverRecreate, ...KNOWN_STORES].find(({ kind }) => kind === key);
+  if (store !== undefined) {
+    const { unless, reason } = store;
+    return isEntryTrue(unless, live) ? { kind: "stays" } : { kind: "lost", reason };
+  }
+  const reason = isBuiltInKind(live) ? undefined : findSignOfData(live);
+  return reason === undefined || isSafeToDelete(live, key)
+    ? { kind: "none" }
+    : { kind: "unknown", reason };
+}
+
+/** Whether the object may hold data, even if that would outlive it. */
+export function holdsData(live: JsonObject, rules: DataRules): boolean {
+  return assessData(live, rules).kind !== "none";
+}
+
+/** Why deleting the object may destroy data; `undefined` if it does not. */
+export function findDataLoss(live: JsonObject, rules: DataRules): string | undefined {
+  const fate = assessData(live, rules);
+  return "reason" in fate ? fate.reason : undefined;
+}
+
+function findSignOfData(resource: JsonObject): string | undefined {
+  if (hasClaim(resource)) return "its operator may delete the storage that it asks for";
+  return hasOperatorFinalizer(resource)
+    ? "its operator's finalizer may delete what it stands for"
+    : undefined;
+}
+
+function isSafeToDelete(resource: JsonObject, key: string): boolean {
+  const names = new Set([key, ...kindPatternsOf(key)]);
+  return SAFE_TO_DELETE.some(
+    ({ kinds, when }) =>
+      kinds.some((each) => names.has(each)) && (when === undefined || isEntryTrue(when, resource)),
+  );
 }

@@ -23,7 +23,7 @@ import { findSkip } from "../model/skip.ts";
 import { findLive, findStackWithKey, keysOf, type Snapshot } from "../model/snapshot.ts";
 import { isNeededBy } from "./account-rights.ts";
 import { hasClaim } from "./claimed-data.ts";
-import { DATA_LOSS_BY_KIND, holdsData } from "./data-loss.ts";
+import { holdsData } from "./data-loss.ts";
 import { findOtherGitOpsTool } from "./owner.ts";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
@@ -159,9 +159,16 @@ function explainKeptByRules(object: JsonObject, rules: Snapshot["rules"]): strin
 /** The effects of other tools' labels and annotations that forbid deleting an object. */
 const PROTECTING_EFFECTS: readonly Effect[] = ["keep", "hands-off", "unmanaged"];
 
+const PROTECTED_KINDS: ReadonlySet<string> = new Set([
+  "CustomResourceDefinition.apiextensions.k8s.io",
+  "Namespace",
+  "PersistentVolume",
+  "PersistentVolumeClaim",
+]);
+
 /** Whether pruning this kind needs an explicit opt-in. */
 export function isProtectedKind(id: Pick<ObjectId, "group" | "kind">): boolean {
-  return DATA_LOSS_BY_KIND.has(kindKey(id));
+  return PROTECTED_KINDS.has(kindKey(id));
 }
 
 /**

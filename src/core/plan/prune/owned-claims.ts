@@ -9,7 +9,7 @@ import { groupOf, kindKey } from "../../model/object/object-id.ts";
 import { namespacesOf } from "../../rollout/owned/scope.ts";
 import type { Queried } from "../context/plan-context.ts";
 import type { ListedClaims, Snapshot } from "../model/snapshot.ts";
-import { findDataLoss } from "../policy/data-loss.ts";
+import { assessData } from "../policy/data-loss.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 import type { PruneInputs } from "./inputs.ts";
@@ -79,7 +79,7 @@ function listNamespaces(orphan: Orphan, { context, orphans }: Inputs): readonly 
 /** Whether the catalogue or `apply.neverRecreate` says that the orphan's data goes with it. */
 export function declaresLoss({ object, ref }: Orphan, { rules }: Snapshot): boolean {
   if (kindKey(ref.id) === "StatefulSet.apps" && claimTemplatesOf(object).length === 0) return false;
-  return !isProtectedKind(ref.id) && findDataLoss(object, rules) !== undefined;
+  return !isProtectedKind(ref.id) && assessData(object, rules).kind === "lost";
 }
 
 /** The claims that a StatefulSet has made from its templates. `undefined` if they cannot be listed. */

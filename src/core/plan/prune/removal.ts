@@ -9,7 +9,8 @@ import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { KeepReason, Plan } from "../model/plan.ts";
 import { findLive, findStackWithKey, type Snapshot } from "../model/snapshot.ts";
-import { findDataLoss, holdsData } from "../policy/data-loss.ts";
+import { hasClaim } from "../policy/claimed-data.ts";
+import { assessData, holdsData } from "../policy/data-loss.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { findLiveDependents, type Orphan } from "./dependents.ts";
 
@@ -96,9 +97,12 @@ export function leavesData(
   if (isStatefulSet && claimTemplatesOf(object).length === 0) return false;
   if (keepReason !== undefined) return true;
   const { closing } = family?.removal ?? {};
-  if (closing === "keeps-claims") return !ENCLOSING_KINDS.has(kindKey(ref.id));
+  const fate = assessData(object, rules).kind;
+  if (closing === "keeps-claims") {
+    return fate === "unknown" ? hasClaim(object) : !ENCLOSING_KINDS.has(kindKey(ref.id));
+  }
   if (closing === "deletes-claims" && isStatefulSet) return false;
-  return findDataLoss(object, rules) === undefined;
+  return fate === "stays";
 }
 
 /** Keeps what `prune.allowKinds` would delete, if that takes claims that outlive a closed environment. */

@@ -7,7 +7,7 @@ import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id
 import type { PlanContext } from "../context/plan-context.ts";
 import { findActiveTask } from "../hooks/cleanup.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
-import { isSparedByRollback } from "../policy/rollback.ts";
+import { holdsData } from "../policy/data-loss.ts";
 import { findLiveDependents, type Orphan } from "./dependents.ts";
 import { ENCLOSING_KINDS } from "./removal.ts";
 import { findSecretSuccessor } from "./secret-successors.ts";
@@ -22,7 +22,7 @@ export function keepRollbackData(
 ): readonly Orphan[] {
   const { snapshot } = context;
   if (snapshot.isRollback !== true) return orphans;
-  const holders = orphans.filter(({ object }) => isSparedByRollback(object, snapshot));
+  const holders = orphans.filter(({ object }) => holdsData(object, snapshot.rules));
   const runningHooks = orphans.filter((each) => isRunningHook(each, context));
   const keepReasons = new Map<ObjectKey, string>([
     ...holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"] as const),
@@ -88,9 +88,7 @@ function selectKeptByRollback(key: ObjectKey, { states }: PlanContext): true | u
 
 function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string | undefined {
   const live = snapshot.members.has(key) ? findLive(key, snapshot) : undefined;
-  const isData =
-    live !== undefined && isSparedByRollback(live, { rules: snapshot.rules, isRollback: true });
-  return isData ? idOf(live).namespace : undefined;
+  return live !== undefined && holdsData(live, snapshot.rules) ? idOf(live).namespace : undefined;
 }
 
 /**
