@@ -32,6 +32,8 @@ export interface LeaseSignals {
   readonly takeover?: string | undefined;
   /** From the leader, on a top-level stack's Lease: the stacks whose stored "in sync" must not be shown. */
   readonly unconfirmed?: string | undefined;
+  /** From the leader, on the Lease of a stack or group: the errors that keep them from storing a status. */
+  readonly refused?: string | undefined;
 }
 
 export type LeaseState = { readonly signals?: LeaseSignals } & (

@@ -321,11 +321,11 @@ function annotationsOf(signals: LeaseSignals): JsonObject {
 }
 
 function readSignals(lease: JsonObject | undefined): LeaseSignals {
-  const names = ["webhook", "failing", "takeover", "unconfirmed"];
-  const [webhook, failing, takeover, unconfirmed] = names.map((name) =>
+  const names = ["webhook", "failing", "takeover", "unconfirmed", "refused"];
+  const [webhook, failing, takeover, unconfirmed, refused] = names.map((name) =>
     textAt(lease, "metadata", "annotations", SIGNAL_PREFIX + name),
   );
-  return { webhook, failing, takeover, unconfirmed };
+  return { webhook, failing, takeover, unconfirmed, refused };
 }
 
 function holderOf(lease: JsonObject | undefined): string {

@@ -1,3 +1,4 @@
+import { ClusterError } from "../../core/model/base/errors.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
@@ -71,8 +72,15 @@ interface PlanContext {
   readonly scope: ApplySetScope;
   /** The configured stacks when planning began. */
   readonly stacks: StackSet;
+  /** Whether the planner has held all that needs a record, because the state cannot be written. */
+  readonly isStateRefused?: boolean;
   /** Returns the new rollout history if the steps change it. It is stored before the steps run. */
   readonly rollouts?: () => Promise<string | undefined>;
+}
+
+interface SelectedSteps {
+  readonly onlyReverts: boolean;
+  readonly steps: readonly WriteStep[];
 }
 
 /** A write or delete that continues in the background, with the plan entry that started it. */
@@ -110,7 +118,7 @@ export class Executor {
 
   /**
    * @param isAllowed The caller's conditions for each write, such as holding the Lease.
-   * @throws {ClusterError} if the state cannot be recorded.
+   * @throws {ClusterError}
    */
   async execute(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<Execution> {
     this.#isWriting = hasSteps(plan);
@@ -149,7 +157,7 @@ export class Executor {
     const { source, state } = this.#deps;
     if (isAllowed()) await state.read();
     if (!isAllowed()) return NOTHING_SENT;
-    if (!state.allowsWrites) {
+    if (!state.allowsReverts) {
       // A suspended stack records its revision too, and may be resumed while Git is down.
       await source.storeRevision(plan);
       return NOTHING_SENT;
@@ -161,37 +169,18 @@ export class Executor {
       const { revision, writes } = source.target;
       const isCurrent =
         revision?.commit === plan.revision && writes === (onlyReverts ? "reverts" : "all");
-      return isAllowed() && state.allowsWrites && isCurrent;
+      const isAllowedByState = context.isStateRefused ? state.allowsReverts : state.allowsWrites;
+      return isAllowed() && isAllowedByState && isCurrent;
     }
     const steps = listSteps(plan, onlyReverts);
-    const isProvisional = state.isProvisional();
-    if (steps.length > 0 || !isProvisional) await source.inputs.storeActive(steps.length > 0);
-    await source.storeRevision(plan, steps.length > 0);
-    const plannedScope = scopeOf(
-      [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...listMemberOrphans(plan)].map(
-        ({ ref }) => ref.id,
-      ),
-      this.#setup.stateId.namespace,
-    );
-    const isStateStored = await state.writeAhead(
-      {
-        revision: plan.revision,
-        scope: steps.length > 0 ? unionScopes(context.scope, plannedScope) : undefined,
-        hooks: plan.hookState,
-        jobs: listJobResults(plan),
-        release: source.inputs.storedRelease?.revision.toString(),
-        rollouts: onlyReverts || isProvisional ? undefined : await context.rollouts?.(),
-        images: steps.some(({ why }) => why === "change" || why === "recreate")
-          ? this.#deps.history.imagesToStore(plan)
-          : undefined,
-      },
-      mayWrite,
-    );
+    const mayProceed =
+      context.isStateRefused === true ||
+      (await this.#writeAhead(plan, { ...context, onlyReverts, steps }, mayWrite));
     if (!hasSteps(plan)) return NOTHING_SENT;
     const options: StepOptions = {
       cluster: this.#setup.ports.cluster,
       concurrency: this.#setup.concurrency,
-      mayWrite: () => isStateStored && mayWrite(),
+      mayWrite: () => mayProceed && mayWrite(),
       send: async (step, request) => this.#sendStep(plan, step, request),
     };
     const writeOutcomes = await executeSteps(steps, options);
@@ -206,6 +195,44 @@ export class Executor {
       mayWrite: () => options.mayWrite() && stacks.current === context.stacks,
     });
     return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };
+  }
+
+  /** Stores what must survive a crash during the steps. @returns whether they may be sent. */
+  async #writeAhead(
+    plan: Plan,
+    { onlyReverts, steps, ...context }: PlanContext & SelectedSteps,
+    mayWrite: () => boolean,
+  ): Promise<boolean> {
+    const { source, state } = this.#deps;
+    const isProvisional = state.isProvisional();
+    if (steps.length > 0 || !isProvisional) {
+      await source.inputs.storeActive(steps.length > 0).catch(async (error: unknown) => {
+        // What refuses the inputs Secret may refuse the state too, and reverts need neither.
+        if (error instanceof ClusterError && state.refusal === undefined) await state.retry();
+        if (state.refusal === undefined) throw error;
+      });
+    }
+    await source.storeRevision(plan, steps.length > 0);
+    const plannedScope = scopeOf(
+      [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...listMemberOrphans(plan)].map(
+        ({ ref }) => ref.id,
+      ),
+      this.#setup.stateId.namespace,
+    );
+    return state.writeAhead(
+      {
+        revision: plan.revision,
+        scope: steps.length > 0 ? unionScopes(context.scope, plannedScope) : undefined,
+        hooks: plan.hookState,
+        jobs: listJobResults(plan),
+        release: source.inputs.storedRelease?.revision.toString(),
+        rollouts: onlyReverts || isProvisional ? undefined : await context.rollouts?.(),
+        images: steps.some(({ why }) => why === "change" || why === "recreate")
+          ? this.#deps.history.imagesToStore(plan)
+          : undefined,
+      },
+      mayWrite,
+    );
   }
 
   async #sendStep(

@@ -29,7 +29,7 @@ const NONE: readonly WithheldEdit[] = [];
 
 interface Deps {
   readonly setup: StackSetup;
-  readonly state: Pick<StateStore, "current" | "write">;
+  readonly state: Pick<StateStore, "current" | "writeOrThrow">;
   /** Whether a pull request cannot have the drift's values. */
   readonly isWithheld: (drift: KeptDrift) => boolean;
 }
@@ -192,7 +192,7 @@ export class EditKeeper {
     const { setup, state } = this.#deps;
     const edits = this.#edits;
     if (edits === NONE) await deleteWithheldEdits(setup);
-    await state.write(() => ({ withheldEdits: edits === NONE ? undefined : "true" }));
+    await state.writeOrThrow(() => ({ withheldEdits: edits === NONE ? undefined : "true" }));
     if (edits !== NONE) await writeWithheldEdits(setup, edits, state.current?.live);
     this.#stored = edits;
   }

@@ -20,7 +20,7 @@ interface Deps {
   readonly setup: StackSetup;
   readonly source: Pick<SourceTracker, "desired" | "inputs" | "privateValues">;
   readonly cache: Pick<ClusterCache, "rollouts">;
-  readonly state: Pick<StateStore, "current" | "write">;
+  readonly state: Pick<StateStore, "current" | "writeOrThrow">;
 }
 
 const NO_MANIFESTS: readonly Manifest[] = [];

@@ -37,7 +37,7 @@ const STORED_MAX = 100;
 
 export interface RevertDeps
   extends Pick<PublisherContext, "setup" | "errors" | "queue" | "source"> {
-  readonly state: Pick<StateStore, "current" | "write">;
+  readonly state: Pick<StateStore, "current" | "refusal" | "write">;
   readonly registry: LocalStacks;
 }
 
@@ -83,6 +83,7 @@ export class RevertPublisher {
       await state.write(({ failure }) => ({
         failure: updateFailure(failure, { revert: nextRecord }),
       }));
+      if (state.refusal !== undefined) return;
     }
     const pullRequest = this.#switchToPullRequest(nextRecord);
     if (nextRecord === undefined || pullRequest === undefined) return;

@@ -19,15 +19,11 @@ export async function storeErrorStatus(
 ): Promise<void> {
   const ids = writer.idsOf(config);
   const rules = { ...writer.rules, ...ids };
-  const state = new StateStore(
-    { ...writer, ...ids, config, rules },
-    () => undefined,
-    () => false,
-  );
+  const state = new StateStore({ ...writer, ...ids, config, rules });
   const { live } = await state.read();
   // A new state needs an inventory, which only the stack's own identity can search for.
   if (live === undefined && writer.config.name !== config.name) return;
-  await state.write((stored) => {
+  await state.writeOrThrow((stored) => {
     const {
       rollout: _,
       reconciling: __,

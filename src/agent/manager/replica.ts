@@ -7,10 +7,10 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { StackLeases } from "../state/stack-leases.ts";
 import { Election } from "./election.ts";
+import { signalsOf } from "./lease-signals.ts";
 import { LiveViewStore } from "./live-view.ts";
 import { type ManagerCallbacks, type ManagerPorts, StackManager } from "./manager.ts";
 import { hasReadSource, Standby } from "./standby.ts";
-import { signalUnconfirmed } from "./unconfirmed.ts";
 import { WebhookRouter } from "./webhooks.ts";
 
 interface ReplicaOptions extends Omit<ManagerPorts, "registry">, ManagerCallbacks {
@@ -175,7 +175,7 @@ export class Replica {
     const leases = new StackLeases({
       ...options,
       election: this.#election,
-      signalsOf: (lease) => signalUnconfirmed(lease, manager, registry),
+      signalsOf: (lease) => signalsOf(lease, manager, registry),
     });
     const end = AbortSignal.any([deposed.signal, leases.lost]);
     end.addEventListener("abort", () => this.view.withdraw(), { once: true });
@@ -236,9 +236,7 @@ export class Replica {
       return status.refusals.length > 0 ? "failing" : "starting";
     }
     const stack = this.#run.manager.get(name);
-    if (stack === undefined || stack.errors.has("cluster")) return "failing";
-    // Only the leader can work with a stored revision.
-    return hasReadSource(stack) || stack.source.active !== undefined ? "working" : "failing";
+    return stack !== undefined && canWork(stack) ? "working" : "failing";
   }
 
   #isFailing(name: string): boolean {
@@ -266,3 +264,11 @@ const NOT_RUNNING = {
   fetchedAtMs: undefined,
   passEndedAtMs: undefined,
 } as const;
+
+/** Only the leader can work with a stored revision. It also reverts to one while the state cannot be written. */
+function canWork(stack: Reconciler): boolean {
+  const { errors, source, state } = stack;
+  const hasNothingToRevert = errors.has("state") && state.current?.content.revision === "";
+  if (errors.has("cluster") || hasNothingToRevert) return false;
+  return hasReadSource(stack) || source.active !== undefined;
+}

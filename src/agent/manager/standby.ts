@@ -10,6 +10,7 @@ import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { formatTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackDetail } from "../../core/report/page-document.ts";
+import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
@@ -163,7 +164,8 @@ export class Standby {
       root.reportOutage(error);
       const holder = claim.leases.find(({ otherHolder }) => otherHolder)?.otherHolder ?? lastHolder;
       if (holder !== lastHolder) log.info(ON_STANDBY, { stack: root.setup.config.name, holder });
-      const facts = [error?.message, ...claim.leases.map((each) => each.isRenewedByOther)].join();
+      const ofLeases = claim.leases.map((each) => [each.isRenewedByOther, each.signals.refused]);
+      const facts = [error?.message, ...ofLeases].join();
       this.#followUnconfirmed(family);
       if (facts !== shown) this.#showAll(family);
       [shown, lastHolder] = [facts, holder];
@@ -217,7 +219,8 @@ export class Standby {
     const isLed = stored.isListed && leases.every((each) => each?.isRenewedByOther === true);
     const isConfirmed = isLed && !family.isUnconfirmed(config);
     const readShown = (): StackStatus => {
-      const status = this.#readStatus(config, live);
+      const refused = isLed ? leases[1]?.signals.refused : undefined;
+      const status = withSignalledRefusal(this.#readStatus(config, live), refused);
       if (error === undefined) return isConfirmed ? status : asUnconfirmed(status);
       const refusals = [
         { id: "", code: error.code, message: error.message, service: "cluster" as const },

@@ -8,6 +8,7 @@ import {
 } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
+import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
 import { assess, withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import { NOTICE } from "../../ports/log-port.ts";
@@ -141,7 +142,11 @@ export async function acquireLeaseOrWaitForAgent(
     }
     holder = leaseState.holder;
     const hasRenewedLease = leaseState.expiresAtMs > firstExpiryMs;
-    const finalStatus = await readHolderStatus(stack, options, { hasRenewedLease, confirmation });
+    const finalStatus = await readHolderStatus(stack, options, {
+      hasRenewedLease,
+      confirmation,
+      refused: leaseState.signals?.refused,
+    });
     if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }
@@ -208,6 +213,8 @@ export async function withTimeout<Result>(
 interface HolderWait {
   readonly hasRenewedLease: boolean;
   readonly confirmation: ConfirmationWait | undefined;
+  /** The holder's signal. */
+  readonly refused: string | undefined;
 }
 
 /**
@@ -217,10 +224,12 @@ interface HolderWait {
 async function readHolderStatus(
   stack: Reconciler,
   options: SyncOptions,
-  { hasRenewedLease, confirmation }: HolderWait,
+  { hasRenewedLease, confirmation, refused }: HolderWait,
 ): Promise<StackStatus | undefined> {
-  const status = await readNewStatus(stack);
+  const stored = await readNewStatus(stack);
+  const status = withSignalledRefusal(stored, refused);
   options.onStatus(status);
+  if (hasRenewedLease && status !== stored) return status;
   if (stack.errors.has("source")) return withLocalErrors(stack, status);
   const isDone = hasRenewedLease && (await isSyncFinished(stack, status, stack.source.tip));
   return isDone && (await confirmation?.isOutdated(status)) !== true ? status : undefined;

@@ -19,7 +19,7 @@ export interface PublisherContext {
     "tip" | "tipRevision" | "desired" | "target" | "inputs" | "privateValues"
   >;
   readonly disclosure: StackDisclosure;
-  readonly state: Pick<StateStore, "write">;
+  readonly state: Pick<StateStore, "write" | "writeOrThrow">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly errors: StackErrors;
 }

@@ -20,7 +20,7 @@ const RETRY_MS = 30_000;
 const BATCH_MAX = UNREPORTED_MAX / 5;
 
 export interface HistoryContext extends Omit<PublisherContext, "currentStatus" | "state"> {
-  readonly state: Pick<StateStore, "current" | "write">;
+  readonly state: Pick<StateStore, "current" | "writeOrThrow">;
   readonly rollouts: { readonly records: readonly RolloutRecord[] };
 }
 
@@ -111,7 +111,7 @@ export class HistoryPublisher {
         ports.log.debug("rollout history committed", { stack: config.name, commit });
       }
       const reportedRollouts = reportedRolloutsMarkerOf(records);
-      await state.write(() => ({ reportedRollouts }));
+      await state.writeOrThrow(() => ({ reportedRollouts }));
       errors.clear("history");
     } catch (error) {
       if (!(error instanceof SourceError || error instanceof ClusterError)) throw error;

@@ -1,7 +1,11 @@
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
+import type { Planner } from "../../core/plan/planner.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import type { PassStep } from "../apply/executor.ts";
+import type { checkOut, readManifests } from "../source/checkout.ts";
+import type { StackWaits } from "../stacks/registry.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
 export interface PassOutcome {
@@ -37,3 +41,15 @@ export interface PassRun extends Required<PassOptions> {
   /** Whether the windows have closed since the pass began. Its target must then be chosen again. */
   readonly haveWindowsClosed: () => boolean;
 }
+
+/** Components that pull request previews, tests and the simulation may replace. */
+export interface Overrides {
+  readonly checkOut?: typeof checkOut;
+  readonly readManifests?: typeof readManifests;
+  readonly planner?: Pick<Planner, "planInSteps">;
+  readonly summarizer?: Pick<StatusSummarizer, "summarize">;
+}
+
+export type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
+  readonly waits?: StackWaits;
+};

@@ -100,7 +100,7 @@ export class RolloutReaders {
       planned.plan.active.flatMap(({ drifts }) => drifts),
       this.pullRequests.restoredEdits,
     );
-    if (!this.pullRequests.isEnabled || !this.#deps.state.allowsWrites) return;
+    if (!this.pullRequests.isEnabled || !this.#deps.state.allowsReverts) return;
     const drifts = planned.plan.active
       .filter(({ step, hookPause }) => step !== undefined && hookPause !== "drifted")
       .flatMap((each) =>

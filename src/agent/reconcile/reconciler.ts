@@ -4,7 +4,6 @@ import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
-import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { findWriteTime } from "../../core/rollout/write-times.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
@@ -27,11 +26,11 @@ import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { ProjectHold } from "../stacks/project-hold.ts";
-import { StackRegistry, type StackWaits } from "../stacks/registry.ts";
+import { StackRegistry } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
-import type { PassOptions, PassOutcome, PassRun } from "./pass.ts";
+import type { Overrides, PassOptions, PassOutcome, PassResult, PassRun } from "./pass.ts";
 import { type PlannedPass, PlannerState } from "./planning/planner-state.ts";
 import { hasStoppedProgressing } from "./progress.ts";
 import { type AppliedPass, RolloutReaders } from "./readers.ts";
@@ -52,18 +51,6 @@ export interface StackPlace {
   readonly registry?: StackRegistry | undefined;
   readonly term?: StackSetup["term"];
 }
-
-/** Components that pull request previews, tests and the simulation may replace. */
-interface Overrides {
-  readonly checkOut?: typeof checkOut;
-  readonly readManifests?: typeof readManifests;
-  readonly planner?: Pick<Planner, "planInSteps">;
-  readonly summarizer?: Pick<StatusSummarizer, "summarize">;
-}
-
-type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
-  readonly waits?: StackWaits;
-};
 
 /**
  * Reconciles one stack: wires up the components, which own their state, and runs the passes. It lives for one
@@ -108,7 +95,11 @@ export class Reconciler {
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
     this.projectHold = new ProjectHold(setup, registry.children.projects);
-    this.state = new InheritingStateStore(setup, registry, () => this.relist(), this.projectHold);
+    this.state = new InheritingStateStore(setup, registry, {
+      onVanished: () => this.relist(),
+      onRefusal: (refusal) => this.#status.showStateRefusal(refusal),
+      isProvisional: () => this.projectHold.isProvisional,
+    });
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
@@ -222,6 +213,7 @@ export class Reconciler {
     metrics.passStarted(stack);
     this.#isInPass = true;
     this.#registry.workingSets.delete(stack);
+    const { refusedStack } = this.state;
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
       .catch((error: unknown) => {
@@ -247,7 +239,9 @@ export class Reconciler {
     this.environments?.statuses.update();
     this.#registry.onPassEnded(stack, waits);
     this.#registry.children.onStatus(this.setup.config);
-    return { ...result, status, startedAtMs, durationMs };
+    // The plan has held too little, or too much.
+    const needsRequeue = result.needsRequeue || this.state.refusedStack !== refusedStack;
+    return { ...result, needsRequeue, status, startedAtMs, durationMs };
   }
 
   #showClusterError(error: ClusterError): void {
@@ -471,7 +465,7 @@ export class Reconciler {
       await this.rollouts.namedChanges.update();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
-        mayWrite: mayWrite && state.allowsWrites,
+        mayWrite: mayWrite && state.allowsReverts,
         isSinglePass,
         slowWriteKeys: executor.slowKeys,
       });
@@ -493,7 +487,12 @@ export class Reconciler {
     this.disclosure.withholdQuotes(planned.plan);
     const rawExecution = await executor.execute(
       planned.plan,
-      { scope: planned.index.scope, stacks, rollouts: async () => this.rollouts.prepare(planned) },
+      {
+        scope: planned.index.scope,
+        stacks,
+        isStateRefused: planned.snapshot.staleState?.code === "StateRefused",
+        rollouts: async () => this.rollouts.prepare(planned),
+      },
       () =>
         mayWrite &&
         this.setup.term?.isValid === true &&

@@ -20,7 +20,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StateStore } from "../state/store.ts";
+import type { StateChange, StateStore } from "../state/store.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 import type { AppliedPass, RolloutReaders } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
@@ -163,6 +163,7 @@ export class Recorder {
     const dueInMs = this.#writtenAtMs + STATUS_EVERY_MS - clock.now();
     if (
       dueInMs > 0 &&
+      state.refusal === undefined &&
       live !== undefined &&
       isSameStoredState({ ...content, ...urgentFields, revision }, content)
     ) {
@@ -173,7 +174,7 @@ export class Recorder {
       if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred());
       return;
     }
-    const isWritten = await state.write((newest) =>
+    await this.#write((newest) =>
       this.#keepStoredCommit(newest, {
         ...urgentFields,
         ...fights,
@@ -181,8 +182,14 @@ export class Recorder {
         ...(pass && withRevision(newest, revision)),
       }),
     );
+  }
+
+  /** The end of a pass is the one place where a state that was refused is tried again. */
+  async #write(change: StateChange): Promise<void> {
+    const { setup, state } = this.#deps;
+    const isWritten = await (state.refusal ? state.retry(change) : state.write(change));
     this.#isStatusDeferred = false;
-    if (isWritten) this.#writtenAtMs = clock.now();
+    if (isWritten) this.#writtenAtMs = setup.ports.clock.now();
   }
 
   /**

@@ -86,6 +86,7 @@ interface Deps extends ObserverDeps {
     | "current"
     | "expectRollouts"
     | "isWritable"
+    | "refusedStack"
     | "rollouts"
     | "suspension"
     | "write"
@@ -291,7 +292,7 @@ export class RolloutRecorder {
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
     const { queue, setup, source, state } = this.#deps;
     await this.#childrenOnly.update(() => this.children);
-    const isPaused = (state.suspension ?? status.otherAgent) !== undefined;
+    const isPaused = (state.suspension ?? state.refusedStack ?? status.otherAgent) !== undefined;
     const isCurrent = state.current !== undefined && source.isCurrent(status.revision);
     if (!this.#observed.hasWork(planned)) this.#observed.stop();
     // Another tool goes on releasing while Lockstep's own work is paused.

@@ -4,6 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { describeDeclined } from "../../core/drift/proposals/outcomes.ts";
 import { type Labelled, limitLabels } from "../../core/manifests/stack-labels.ts";
+import type { ClusterError } from "../../core/model/base/errors.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
 import { withHotfixes } from "../../core/plan/hotfixes/lifecycle.ts";
@@ -34,6 +35,7 @@ import type { HotfixTracker } from "../hotfixes/tracker.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { HealthChecks } from "./health-checks.ts";
@@ -53,7 +55,8 @@ interface Deps {
   >;
   readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
-  readonly errors: Pick<StackErrors, "list" | "listWarnings">;
+  readonly errors: Pick<StackErrors, "clear" | "list" | "listWarnings" | "set">;
+  readonly queue: Pick<WorkQueue, "requestPass">;
   readonly cache: Pick<ClusterCache, "kinds" | "findErrors" | "findWarnings">;
   readonly planning: Pick<
     PlannerState,
@@ -239,6 +242,16 @@ export class StatusTracker {
     const notEnforcing = { lastSeenAt: this.#lastComparedAt };
     this.markUnknown(this.#own.revision === "" ? details : { ...details, notEnforcing });
     this.#updateWithFamily();
+  }
+
+  /** Shows at once that the state cannot be written, or can again, because that may follow a pass's verdict. */
+  showStateRefusal(refusal: ClusterError | undefined): void {
+    const { errors, queue } = this.#deps;
+    if (refusal === undefined) errors.clear("state");
+    else if (!errors.set("state", refusal)) return;
+    const refusals = [...errors.list(), ...this.#own.refusals.filter(({ id }) => id !== "")];
+    this.markUnknown({ refusals, ...(refusal === undefined && { reconciling: true }) });
+    queue.requestPass();
   }
 
   /** Shows why the stack has no revision. */

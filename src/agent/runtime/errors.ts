@@ -14,6 +14,7 @@ const SERVICE_BY_ORIGIN = {
   source: "repository",
   pin: "repository",
   cluster: "cluster",
+  state: "cluster",
   reports: "reports",
   history: "reports",
   statusFile: "reports",

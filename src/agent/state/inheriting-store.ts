@@ -4,6 +4,7 @@ import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
 import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
 import { parseUpgrade } from "../../core/migration/upgrade-record.ts";
+import type { ClusterError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { parseHeldDeclarations } from "../../core/plan/inventory/held-declarations.ts";
@@ -33,7 +34,13 @@ import type { Target } from "../../core/target/target.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { readIntactState, readStateObject, type StateChange, StateStore } from "./store.ts";
+import {
+  readIntactState,
+  readStateObject,
+  type StateChange,
+  type StateHooks,
+  StateStore,
+} from "./store.ts";
 
 /** How long to cache the state of an ancestor that does not run in this process. */
 const REUSE_MS = 2_000;
@@ -95,13 +102,8 @@ export class InheritingStateStore extends StateStore {
   }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
 
-  constructor(
-    setup: StackSetup,
-    running: RunningStacks,
-    onConfigMapMissing: () => void,
-    hold: { readonly isProvisional: boolean },
-  ) {
-    super(setup, onConfigMapMissing, () => hold.isProvisional);
+  constructor(setup: StackSetup, running: RunningStacks, hooks: StateHooks) {
+    super(setup, hooks);
     this.#setup = setup;
     this.#runningStacks = running;
     // The state that an earlier instance published may be outdated.
@@ -222,22 +224,48 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
-  protected override async update(change: StateChange, cluster: ClusterPort): Promise<boolean> {
-    const isWritten = await super.update((newest) => {
-      const changes = change(newest);
-      return Object.keys(changes).length === 0 ? changes : { ...this.#movableState(), ...changes };
-    }, cluster);
+  protected override async update(
+    change: StateChange,
+    cluster: ClusterPort,
+    isForced?: boolean,
+  ): Promise<boolean> {
+    const isWritten = await super.update(
+      (newest) => {
+        const changes = change(newest);
+        return Object.keys(changes).length === 0
+          ? changes
+          : { ...this.#movableState(), ...changes };
+      },
+      cluster,
+      isForced,
+    );
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
     return isWritten;
   }
 
   /** Also false while a manual sync is awaited, or an ancestor's state is unknown. */
-  override get allowsWrites(): boolean {
+  override get allowsReverts(): boolean {
     return (
-      super.allowsWrites &&
+      super.allowsReverts &&
       !this.awaitsSync &&
       this.#suspensionSources().every((name) => this.#contentOf(name) !== undefined)
     );
+  }
+
+  /** A child's rollout begins with a record in the state of each ancestor. */
+  override get refusedStack(): string | undefined {
+    return (
+      super.refusedStack ??
+      this.#setup.config.parent?.lineage.find((name) => {
+        const { state } = this.#runningStacks.get(name) ?? {};
+        return state instanceof StateStore && state.refusal !== undefined;
+      })
+    );
+  }
+
+  protected override setRefusal(error: ClusterError | undefined): void {
+    super.setRefusal(error);
+    if (error === undefined) this.#requeueHeirs();
   }
 
   override async read(): Promise<StateConfigMap> {
@@ -298,7 +326,7 @@ export class InheritingStateStore extends StateStore {
 
   /** Publishes the state. If something has changed that other stacks inherit, requeues them. */
   #onStateSeen(content: StoredState): void {
-    const { config, stacks } = this.#setup;
+    const { config } = this.#setup;
     const previous = this.#lastKnownState;
     this.#lastKnownState = content;
     this.#runningStacks.children
@@ -319,7 +347,11 @@ export class InheritingStateStore extends StateStore {
         each?.keptRollbacks,
       ]),
     );
-    if (previous !== undefined && before === now) return;
+    if (previous === undefined || before !== now) this.#requeueHeirs();
+  }
+
+  #requeueHeirs(): void {
+    const { config, stacks } = this.#setup;
     for (const { name } of stacks.current.all) {
       const { state, queue } = this.#runningStacks.get(name) ?? {};
       if (!(state instanceof InheritingStateStore)) continue;

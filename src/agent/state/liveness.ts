@@ -6,11 +6,13 @@ import { annotationOf } from "../../core/model/object/live-object.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import {
   assessAgentLiveness,
+  isHeld,
   isWrittenByEarlierLeader,
   wasHeldByCommand,
 } from "../../core/plan/inventory/agent-liveness.ts";
 import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
 import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import { SIGNAL_PREFIX } from "../../ports/lease-port.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
@@ -37,7 +39,17 @@ export class Liveness {
     return lease;
   }
 
-  /** Adds `watch`, and `unobserved` unless a live leader has checked the status or only commands run the stack. */
+  /** Adds the error with which a live leader says that it cannot store the status. */
+  async addRefusalTo(status: StackStatus, stack: NamedStack): Promise<StackStatus> {
+    const lease = await this.leaseOf(stack);
+    if (lease.kind !== "present" || !isHeld(lease, this.#setup.ports.clock.now())) return status;
+    return withSignalledRefusal(status, annotationOf(lease.object, `${SIGNAL_PREFIX}refused`));
+  }
+
+  /**
+   * Like `addRefusalTo`. Also adds `watch`, and `unobserved` unless a live leader has checked the status or only
+   * commands run the stack.
+   */
   async addTo(
     status: StackStatus,
     stack: NamedStack,
@@ -52,9 +64,11 @@ export class Liveness {
       watch.state === "watched"
         ? isWrittenByEarlierLeader(inputs) && (await this.#isUnconfirmed(stack))
         : !wasHeldByCommand(lease);
-    return isUnobserved && status.revision !== ""
+    const current = await this.addRefusalTo(status, stack);
+    // A leader that reports a refusal has checked the stack.
+    return isUnobserved && current === status && status.revision !== ""
       ? withVerdict({ ...status, watch, unobserved: true }, false)
-      : { ...status, watch };
+      : { ...current, watch };
   }
 
   async #isUnconfirmed(stack: NamedStack): Promise<boolean> {

@@ -1,7 +1,7 @@
 import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { appliedSettingsKey, chooseRecord } from "../../core/config/children/record.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
+import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";
 import { intern } from "../../core/model/base/text.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -63,6 +63,29 @@ interface WriteAhead {
 
 export type StateChange = (newest: StoredState) => Partial<StoredState>;
 
+/** The errors with which the API server refuses a write of the state until someone acts. */
+const REFUSALS: ReadonlySet<ClusterErrorCode> = new Set([
+  "forbidden",
+  "immutable",
+  "invalid",
+  "quota",
+  "terminating",
+  "too-large",
+  "webhook-failed",
+]);
+
+/** The shortest time between two attempts to write a state that is refused. */
+const REFUSED_RETRY_MS = 4_000;
+
+/** How a store is connected to its stack. */
+export interface StateHooks {
+  /** A read has found the ConfigMap missing although no watch reported its deletion, as after a cluster restore. */
+  readonly onVanished?: () => void;
+  /** A write was refused, or has succeeded after that. */
+  readonly onRefusal?: (refusal: ClusterError | undefined) => void;
+  readonly isProvisional?: () => boolean;
+}
+
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
 export class StateStore {
   readonly ref: ObjectRef;
@@ -79,21 +102,20 @@ export class StateStore {
   #hasEarlierNames: boolean;
   /** Whether the ConfigMap was there when it was last seen. */
   #exists = false;
+  /** The last content of a ConfigMap that has existed. It outlasts an invalidation and a deletion. */
+  #lastStored: StoredState | undefined;
+  #refusal: { readonly error: ClusterError; readonly retryAtMs: number } | undefined;
   #isReleased = false;
   #writeAheadCount = 0;
   #rollouts: ParsedRollouts = { text: "", records: [] };
   #expectedRollouts: ParsedRollouts | undefined;
   #lastKnownRollouts = this.#rollouts.records;
-  readonly #onConfigMapMissing: () => void;
+  readonly #hooks: StateHooks;
 
-  /**
-   * @param onConfigMapMissing Called when a read finds the ConfigMap missing although no watch reported its
-   * deletion, as after a cluster restore.
-   */
-  constructor(setup: StackSetup, onConfigMapMissing: () => void, isProvisional: () => boolean) {
-    this.isProvisional = isProvisional;
+  constructor(setup: StackSetup, hooks: StateHooks = {}) {
+    this.isProvisional = hooks.isProvisional ?? (() => false);
     this.#setup = setup;
-    this.#onConfigMapMissing = onConfigMapMissing;
+    this.#hooks = hooks;
     this.ref = { id: setup.stateId, apiVersion: "v1" };
     this.#hasEarlierNames = setup.earlierStateIds.length > 0;
   }
@@ -135,8 +157,23 @@ export class StateStore {
   }
 
   /** Whether the stack is known not to be suspended. False until the ConfigMap is read. */
-  get allowsWrites(): boolean {
+  get allowsReverts(): boolean {
     return this.#current !== undefined && this.suspension === undefined;
+  }
+
+  /** Like `allowsReverts`, for the writes that must be recorded. */
+  get allowsWrites(): boolean {
+    return this.allowsReverts && this.refusedStack === undefined;
+  }
+
+  /** Why the API server refused the last write. */
+  get refusal(): ClusterError | undefined {
+    return this.#refusal?.error;
+  }
+
+  /** The stack whose `refusal` keeps this one from recording a change. */
+  get refusedStack(): string | undefined {
+    return this.#refusal && this.#setup.config.name;
   }
 
   /**
@@ -154,6 +191,7 @@ export class StateStore {
 
   invalidate(): void {
     this.#lastKnownRollouts = this.rollouts;
+    if (this.#current?.live !== undefined) this.#lastStored = this.#current.content;
     this.#current = undefined;
     this.#epoch += 1;
   }
@@ -180,10 +218,48 @@ export class StateStore {
   /**
    * Applies a change to the newest content. The status may change while the request is queued, so `change` is
    * called again just before it is sent.
-   * @returns false if nothing had to be written, or the store has no term.
+   * @returns false if nothing had to be written, the store has no term, or there is a `refusal`.
    */
   async write(change: StateChange): Promise<boolean> {
-    return this.isWritable && this.update(change, this.#setup.ports.agentCluster);
+    return this.#refusal === undefined && this.#writeAsLeader(change, false);
+  }
+
+  /** Like `write`, for a caller that must not go on after a `refusal`. */
+  async writeOrThrow(change: StateChange): Promise<void> {
+    await this.write(change);
+    if (this.#refusal !== undefined) throw this.#refusal.error;
+  }
+
+  /**
+   * Finds out whether the state can be written, by a write that is sent even if it changes nothing. Only this
+   * ends a `refusal`, so that no plan is sent after a write that it relies on was left out.
+   */
+  async retry(change: StateChange = ({ status }) => ({ status })): Promise<boolean> {
+    const before = this.#refusal;
+    if (this.#setup.ports.clock.now() < (before?.retryAtMs ?? 0)) return false;
+    const isWritten = await this.#writeAsLeader(change, true);
+    // Not `isWritten`: a released stack has nothing left to store.
+    if (before !== undefined && this.#refusal === before) this.setRefusal(undefined);
+    return isWritten;
+  }
+
+  async #writeAsLeader(change: StateChange, isForced: boolean): Promise<boolean> {
+    try {
+      const { agentCluster } = this.#setup.ports;
+      return this.isWritable && (await this.update(change, agentCluster, isForced));
+    } catch (error) {
+      // Without `current`, it is the read that has failed, and the stack may be suspended.
+      const isRefusal = error instanceof ClusterError && REFUSALS.has(error.code);
+      if (!isRefusal || this.#current === undefined) throw error;
+      const message = `only reverts go on until the state can be written again: ${error.message}`;
+      this.setRefusal(new ClusterError("state-refused", message, { cause: error }));
+      return false;
+    }
+  }
+
+  protected setRefusal(error: ClusterError | undefined): void {
+    this.#refusal = error && { error, retryAtMs: this.#setup.ports.clock.now() + REFUSED_RETRY_MS };
+    this.#hooks.onRefusal?.(error);
   }
 
   /** Like `write`, for what a user asks of the leader. It needs no term. */
@@ -203,7 +279,11 @@ export class StateStore {
     return { ...content, target: appliedSettingsKey(config) || undefined };
   }
 
-  protected async update(change: StateChange, cluster: ClusterPort): Promise<boolean> {
+  protected async update(
+    change: StateChange,
+    cluster: ClusterPort,
+    isForced = false,
+  ): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
       if (current.live === undefined && !this.#mayCreate(() => change(current.content))) {
@@ -211,7 +291,8 @@ export class StateStore {
       }
       const changes = change(current.content);
       const content = this.#withChanges(current.content, changes);
-      if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
+      const maySkip = !isForced && current.live !== undefined;
+      if (maySkip && isSameStoredState(content, current.content)) return false;
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
       const live = await this.#tryApply(cluster, { live: current.live, content }, () => {
@@ -220,6 +301,7 @@ export class StateStore {
       });
       if (live !== undefined) {
         this.#exists = true;
+        this.#lastStored = content;
         if (epoch === this.#epoch) this.#current = { live, content };
         return true;
       }
@@ -239,7 +321,7 @@ export class StateStore {
    * - the revision of the Helm release, for the same reason;
    * - the rollout that the steps belong to, so that it is known to have begun;
    * - the images that they replace, so that a return to them is recognized.
-   * @returns false if a write was needed but not allowed.
+   * @returns false if a write was needed but not allowed. A `refusal` shows in `allowsWrites`.
    */
   async writeAhead(
     { revision, scope, hooks, release, rollouts, images, jobs = new Map() }: WriteAhead,
@@ -303,18 +385,30 @@ export class StateStore {
     else this.invalidate();
   }
 
-  /**
-   * Marks the ConfigMap as deleted, unless it is missing only because the watch lags. The next
-   * write recreates it from the cached content.
-   */
+  /** Marks the ConfigMap as deleted, unless it is missing only because the watch lags. */
   onWatchAbsence(watch: WatchState): void {
     const cached = this.#current;
-    if (cached?.live !== undefined && hasCaughtUp(watch, cached.live)) {
-      this.#current = { ...cached, live: undefined };
-      this.#exists = false;
-      // The next read searches for members, and so tells a release from a lost state.
-      if (this.#setup.config.mode === "off") this.invalidate();
-    }
+    if (cached?.live === undefined || !hasCaughtUp(watch, cached.live)) return;
+    // Only a read can tell a release from a lost state.
+    if (this.#setup.config.mode === "off") this.invalidate();
+    else this.#current = this.#keepAfterDeletion(cached.content);
+  }
+
+  /** The next write recreates the ConfigMap with this content, so that no suspension or rollback ends. */
+  #keepAfterDeletion(content: StoredState): StateConfigMap {
+    if (this.#exists) this.#warn("was deleted, and is restored from the agent's memory");
+    this.#exists = false;
+    this.#lastStored = content;
+    return { live: undefined, content };
+  }
+
+  #warn(what: string): void {
+    const { config, ports, term } = this.#setup;
+    // A removed child deletes its own state.
+    if (term === undefined || config.parent?.isRemoved === true) return;
+    ports.log.warn(`${objectKey(this.ref.id)}: the state ConfigMap ${what}`, {
+      stack: config.name,
+    });
   }
 
   /**
@@ -373,15 +467,10 @@ export class StateStore {
     const live = await stateReadersOf(agentCluster).configMaps.read(this.ref.id, async () =>
       readStateObject(agentCluster, this.ref.id),
     );
-    const hasVanished = this.#exists && live === undefined;
-    this.#exists = live !== undefined;
-    if (hasVanished) this.#onConfigMapMissing();
+    if (this.#exists && live === undefined) this.#hooks.onVanished?.();
     await checkNameOfChild(this.#setup, live);
-    if (live === undefined) {
-      const content = await this.#rebuildContent();
-      this.#isReleased = this.#setup.config.mode === "off" && content.scope.kinds.length === 0;
-      return { live, content };
-    }
+    if (live === undefined) return this.#replaceMissing();
+    this.#exists = true;
     this.#isReleased = false;
     if (isForeignApplySet(live, this.#setup.rules.applySetId)) {
       throw new ClusterError(
@@ -396,6 +485,25 @@ export class StateStore {
     const scopes = earlierStates.map((each) => readStoredState(each).scope);
     if (![live, ...earlierStates].every(hasInventory)) scopes.push(await this.#searchScope([]));
     return { live, content: { ...content, scope: scopes.reduce(unionScopes, content.scope) } };
+  }
+
+  /** What a missing ConfigMap holds: what its leader remembers, or else what the cluster shows. */
+  async #replaceMissing(): Promise<StateConfigMap> {
+    const { config, term } = this.#setup;
+    const remembered = term === undefined ? undefined : this.#lastStored;
+    if (remembered && config.mode !== "off") return this.#keepAfterDeletion(remembered);
+    const content = await this.#rebuildContent();
+    const hasMembers = content.scope.kinds.length > 0;
+    this.#isReleased = config.mode === "off" && !hasMembers;
+    if (remembered && hasMembers) return this.#keepAfterDeletion(remembered);
+    this.#exists = false;
+    this.#lastStored = undefined;
+    if (hasMembers && content.revision === "") {
+      this.#warn(
+        "is missing; if the stack has run before, its history and any suspension or rollback are lost",
+      );
+    }
+    return { live: undefined, content };
   }
 
   /** Rebuilds a missing ConfigMap's content. */

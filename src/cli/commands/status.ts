@@ -5,6 +5,7 @@ import {
 } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
+import { Liveness } from "../../agent/state/liveness.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
@@ -26,7 +27,8 @@ const NO_STATUS_HINT =
  */
 export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackStatus> {
   if (!isRemoteUrl(stack.setup.config.source.url)) await stack.source.fetch();
-  return { ...stack.status, refusals: stack.errors.list() };
+  const status = { ...stack.status, refusals: stack.errors.list() };
+  return new Liveness(stack.setup).addRefusalTo(status, stack.setup.config);
 }
 
 export interface StatusReport {

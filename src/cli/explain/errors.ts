@@ -52,6 +52,10 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
     "A name that the stack needs, such as for its state or a hook, is in use.",
     "Rename the stack or the hook, or remove the other object if nothing needs it.",
   ],
+  "state-refused": [
+    "The API server refuses to store the state ConfigMap. Drift is reverted, but no change is applied.",
+    "Remove the cause that the error quotes, such as an admission policy, a quota or a foreign key. The stack then goes on by itself.",
+  ],
   "damaged-state": [
     "A key of the state ConfigMap cannot be parsed, and ignoring it could do harm.",
     "Repair the named key. The error says what removing it risks.",

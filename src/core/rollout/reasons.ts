@@ -325,6 +325,17 @@ export const REASONS = {
     isWholeSentence: true,
     message: ({ have }) => `is held because ${have}`,
   },
+  StateRefused: {
+    label: "cannot be recorded",
+    cause: "The state ConfigMap of the stack or of an ancestor cannot be written.",
+    nextStep: "Remove the cause that `lockstep status` names for that stack.",
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    isWholeSentence: true,
+    message: ({ have }) => `is held because ${have}`,
+  },
   ProbableMove: {
     label: "has its data",
     cause: "A new child would start with empty copies of data that another stack has left.",

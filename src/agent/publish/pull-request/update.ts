@@ -268,7 +268,7 @@ class PullRequestUpdate {
    */
   async #storeProposals(): Promise<void> {
     const { state } = this.#context;
-    await state.write(() => ({ offers: serializeProposals(this.#state) }));
+    await state.writeOrThrow(() => ({ offers: serializeProposals(this.#state) }));
   }
 }
 

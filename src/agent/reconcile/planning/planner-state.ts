@@ -396,7 +396,7 @@ export class PlannerState {
       // Files that could not be parsed (`fault` is the reason), so their objects are unknown.
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       unprovenOrphans: this.#provenance.deferUnproven(cache.orphans),
-      staleState,
+      staleState: orRefusal(staleState, state.refusedStack),
       isSourceUnread: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
@@ -579,6 +579,10 @@ function withQueries(plan: Plan, added: Plan["queries"]): Plan {
 function mayBelongToOthers(key: ObjectKey, snapshot: Snapshot): boolean {
   if (!snapshot.desired.graph.tiers.has(key)) return true;
   return !snapshot.members.has(key) && findLive(key, snapshot) !== undefined;
+}
+
+function orRefusal(why: Snapshot["staleState"], stack: string | undefined): Snapshot["staleState"] {
+  return why ?? (stack === undefined ? undefined : { code: "StateRefused", stack });
 }
 
 function isPreview({ isSinglePass, mayWrite }: PlanOptions): boolean {

@@ -16,6 +16,7 @@ import {
   findFailedCheck,
   findHoldingCheck,
 } from "../../../core/report/messages/checks.ts";
+import { explainFailedRequests } from "../../../core/report/messages/errors.ts";
 import { approveCommand, explainApproval } from "../../../core/report/messages/incidents.ts";
 import { createObjectNamer } from "../../../core/report/messages/objects.ts";
 import { DETAILED_STACKS_MAX } from "../../../core/report/messages/overview.ts";
@@ -206,6 +207,9 @@ function describeFailure(
     return `${unknownPrefix}: stopped waiting, because it failed in ${failedStack}`;
   }
   if (status.watch === undefined) return `${unknownPrefix}: the cluster did not respond`;
+  if (status.refusals.some(({ code }) => code === "state-refused")) {
+    return `${unknownPrefix}: ${explainFailedRequests(status.refusals)}`;
+  }
   if (status.notEnforcing !== undefined) {
     return `${unknownPrefix}: ${explainNotEnforcing(status.notEnforcing)}`;
   }

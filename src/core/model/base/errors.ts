@@ -50,6 +50,8 @@ const CLUSTER_RETRY = {
   "no-such-stack": "after-change",
   "not-ours": "after-change",
   "damaged-state": "after-change",
+  /** The API server refuses to store the state ConfigMap. The message quotes it. */
+  "state-refused": "after-change",
   forbidden: "after-change",
   invalid: "after-change",
   immutable: "after-change",

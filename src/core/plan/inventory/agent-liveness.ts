@@ -78,6 +78,10 @@ export function isAgentExpected(lease: Observation, nowMs: number): boolean {
   return !wasHeldByCommand(lease) && !hasExpired(specOf(lease), nowMs);
 }
 
+export function isHeld(lease: Observation, nowMs: number): boolean {
+  return currentHolder(specOf(lease), nowMs) !== "";
+}
+
 /** The holder of a Lease. It is empty if the Lease has no holder or has expired. */
 function currentHolder(spec: JsonObject | undefined, nowMs: number): string {
   return hasExpired(spec, nowMs) ? "" : maskCredentials(textAt(spec, "holderIdentity") ?? "");

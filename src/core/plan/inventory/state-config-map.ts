@@ -1,7 +1,6 @@
 import { dequal } from "dequal";
 import { isHookStateIntact } from "../../manifests/hooks/state.ts";
 import { migrateState, STATE_VERSION } from "../../migration/state.ts";
-import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
@@ -15,7 +14,7 @@ import {
   type ChildRecord,
   readRecordedChild,
 } from "./child-record.ts";
-import { fitReceipts } from "./receipts.ts";
+import { fitIntoBudget } from "./state-budget.ts";
 import {
   areJobResults,
   type Codec,
@@ -194,7 +193,7 @@ const CHILD_KEYS: Codec<ChildRecord | undefined> = {
 /** The inventory (`scope`) is not in `data`, but in the annotations of the ApplySet. */
 type Field = Exclude<keyof StoredState, "scope">;
 
-/** How each field is stored, and what damage to it means. A new field needs only a row here. */
+/** How each field is stored, and what damage to it means. A new field needs only a row here, and one in `state-budget.ts` if it may give way. */
 const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly damage: Damage } } =
   {
     // A commit that Git does not have fails the history check.
@@ -386,7 +385,7 @@ export function renderStateConfigMap(
         [APPLY_SET_KEYS.namespaces]: state.scope.namespaces.join(","),
       },
     },
-    data: withReceipts(state.receipts, renderData({ ...state, receipts: "" })),
+    data: fitIntoBudget(renderData(state)),
   };
 }
 
@@ -397,23 +396,6 @@ function renderData(state: StoredState): JsonObject {
 
 function writeField<Name extends Field>(name: Name, value: StoredState[Name]): JsonObject {
   return FIELDS[name].write(value);
-}
-
-/** The size limit for values. A ConfigMap holds 1 MiB, and the rest is left for its keys. */
-const DATA_BYTES_MAX = 1_000_000;
-
-/** Adds as many `receipts` as still fit. They only save dry runs, so all other data comes first. */
-function withReceipts(allReceipts: string, allData: JsonObject): JsonObject {
-  // These give way next. Restarts then still follow the marks, and reverts the rollouts.
-  const { reads: _, images: __, ...essential } = allData;
-  const data = roomBytesIn(allData) < 0 ? essential : allData;
-  const receipts = fitReceipts(allReceipts, roomBytesIn(data));
-  return receipts === "" ? data : { ...data, receipts };
-}
-
-function roomBytesIn(data: JsonObject): number {
-  const sizes = Object.values(data).map((each) => (typeof each === "string" ? utf8Size(each) : 0));
-  return sizes.reduce((room, size) => room - size, DATA_BYTES_MAX);
 }
 
 /** Migrates and parses the state ConfigMap. Before acting on it, check `findDamage` and `hasInventory`. */

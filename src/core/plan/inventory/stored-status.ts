@@ -7,25 +7,40 @@ import { withoutReady } from "../../report/documents/status-predicates.ts";
 import { isOrdinaryWait, SOME_ORDINARY_WAIT } from "../../rollout/messages/prune.ts";
 
 /**
- * The size limit for the status. A ConfigMap holds 1 MiB, so this leaves room for the other keys.
+ * The budget that the status shares with all other values of the state. A ConfigMap holds 1 MiB, and the rest
+ * is left for its keys.
  *
  * @see https://kubernetes.io/docs/concepts/configuration/configmap/#motivation
  */
-const STATUS_BYTES_MAX = 600_000;
+export const STATE_BYTES_MAX = 1_000_000;
+
+/** A status without its lists is kept up to this size even if there is no room, because it has the verdict. */
+const SUMMARY_BYTES_MAX = 100_000;
 
 /** The smallest size of one object's status, without its id and commit. */
 const OBJECT_BYTES_MIN = 140;
 
-/**
- * Serializes the status for the state ConfigMap. If it is too large, the arguments of the orphans' reasons are
- * dropped first, then ready objects and minor lists, then the main lists.
- * Returns "" if it still does not fit. The next pass
- * recomputes what was dropped, except for the times at which each state began.
- */
+/** Serializes the status for the state ConfigMap. */
 export function renderStatusText(status: Masked<StackStatus>): string {
-  if (mayFit(status.objects)) {
+  return fitStatus(status, STATE_BYTES_MAX);
+}
+
+/** Reduces a serialized status to the room that the other keys leave. */
+export function shrinkStatusText(text: string, roomBytes: number): string {
+  const status = readStatus(text);
+  return status === undefined ? "" : fitStatus(status, roomBytes);
+}
+
+/**
+ * If the status is too large, the arguments of the orphans' reasons are dropped first, then ready objects and
+ * minor lists, then the main lists. Returns "" if it still does not fit. The next pass recomputes what was
+ * dropped, except for the times at which each state began.
+ */
+function fitStatus(status: StackStatus, bytesMax: number): string {
+  const mayKeepObjects = mayFit(status.objects, bytesMax);
+  if (mayKeepObjects) {
     const fullText = serializeStatus(status);
-    if (fitsLimit(fullText)) return fullText;
+    if (fits(fullText, bytesMax)) return fullText;
   }
   // `leftOut`: skipped files. `declined`: proposals that users declined. `refusals`: errors from
   // the API server, Git or the forge.
@@ -36,25 +51,28 @@ export function renderStatusText(status: Masked<StackStatus>): string {
     ...(why && { why: { code: isOrdinaryWait(why) ? SOME_ORDINARY_WAIT : "SomeReason" } }),
   }));
   const reducedStatuses: readonly StackStatus[] = [
-    ...(orphans.length > 0 && mayFit(status.objects) ? [{ ...status, orphans }] : []),
+    ...(orphans.length > 0 && mayKeepObjects ? [{ ...status, orphans }] : []),
     { ...baseStatus, objects: unreadyObjects, lints: [], orphans },
-    { ...baseStatus, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
-  return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";
+  const reduced = reducedStatuses.map(serializeStatus).find((each) => fits(each, bytesMax));
+  if (reduced !== undefined) return reduced;
+  const lists = { objects: [], drift: [], lints: [], orphans: [], refusals: [] };
+  const summary = serializeStatus({ ...baseStatus, ...lists });
+  return fits(summary, Math.max(bytesMax, SUMMARY_BYTES_MAX)) ? summary : "";
 }
 
 /** A quick estimate, so that a status that cannot fit is not serialized. */
-function mayFit(objects: StackStatus["objects"]): boolean {
+function mayFit(objects: StackStatus["objects"], bytesMax: number): boolean {
   let bytes = objects.length * OBJECT_BYTES_MIN;
   for (const { appliedRevision, id } of objects) {
     bytes += id.length + appliedRevision.length;
-    if (bytes > STATUS_BYTES_MAX) return false;
+    if (bytes > bytesMax) return false;
   }
   return true;
 }
 
-function fitsLimit(text: string): boolean {
-  return text.length <= STATUS_BYTES_MAX && utf8Size(text) <= STATUS_BYTES_MAX;
+function fits(text: string, bytesMax: number): boolean {
+  return text.length <= bytesMax && utf8Size(text) <= bytesMax;
 }
 
 function serializeStatus(status: StackStatus): string {

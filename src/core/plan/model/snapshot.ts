@@ -290,7 +290,10 @@ export interface Snapshot {
   readonly members: ReadonlySet<ObjectKey>;
   /** Orphans that may be copies. Only their commit can tell, and it has not been read yet. */
   readonly unprovenOrphans?: ReadonlySet<ObjectKey>;
-  /** Why the stored state, which chose the revision, may be older than the live objects. */
+  /**
+   * Why the stored state, which chose the revision, may be older than the live objects, or would be after a
+   * change (`StateRefused`).
+   */
   readonly staleState?: Message | undefined;
   /** Kinds of the stack's members that cannot be listed now, with the reason. */
   readonly listFailed: ReadonlyMap<string, string>;

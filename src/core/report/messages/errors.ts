@@ -41,6 +41,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
     "select the right cluster with --context or cluster.context, or sync the stack first",
   "not-ours": "",
   "damaged-state": "",
+  "state-refused": "",
   forbidden: "grant the account this permission",
   invalid: "correct the manifest in Git",
   immutable: "to keep the object as it is, put its live value in Git",
@@ -159,6 +160,7 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
       if (code === "held-by-parent") return "it waits for its parent stack";
       if (code === "not-ours") return "its name is in use";
       if (code === "damaged-state") return "its stored state is damaged";
+      if (code === "state-refused") return "its state cannot be written";
       if (service === undefined) return "a request failed";
       const failure = FAILURE_TEXTS.get(code);
       const name = SERVICE_NAMES[service];

@@ -72,6 +72,7 @@ export const PRUNE_HOLDS = {
   RecordingData: () => "recording that its data stays in the cluster",
   UpgradeHold: () => explainUpgradeHold("prune it"),
   StateUnchecked: () => "the agent has just started and is checking the cluster",
+  StateRefused: ({ stack }: With<"stack">) => `the state of stack ${stack} cannot be written`,
   CheckingDependencies: () => "checking the stacks that it depends on",
   CheckingStacks: () => "checking whether another stack uses it",
   MayBeUsed: ({ stack }: With<"stack">) =>

@@ -143,8 +143,11 @@ describe("StateStore.write", () => {
     cluster.onRequest = (line) => {
       if (line === "apply Namespace/agents") throw new ClusterError("forbidden", "not you");
     };
-    await expect(reconciler.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
-      code: "forbidden",
+    await expect(
+      reconciler.state.writeOrThrow(() => ({ revision: "c0ffee" })),
+    ).rejects.toMatchObject({
+      code: "state-refused",
+      message: expect.stringContaining("not you"),
     });
   });
 });

@@ -6,12 +6,17 @@ import { type ApplyCheck, blockSelf, type ObjectSubject, type WriteSubject } fro
 export function checkStaleState({ item, context }: ObjectSubject): ApplyCheck {
   const why = context.snapshot.staleState;
   if (why === undefined) return PASS;
-  return blockSelf(item, { reason: "StaleState", want: "the newest commit", have: wordsOf(why) });
+  const have = wordsOf(why);
+  return why.code === "StateRefused"
+    ? blockSelf(item, { reason: "StateRefused", want: "a stored record", have })
+    : blockSelf(item, { reason: "StaleState", want: "the newest commit", have });
 }
 
 /** Reverts and restarts go on, because they keep a live object at the manifest that it runs. */
 export function checkStaleWrite(subject: WriteSubject): ApplyCheck {
-  const { item, write } = subject;
+  const { context, item, write } = subject;
   const keepsManifest = write.kind === "revert" || write.why === "restart";
-  return item.live !== undefined && keepsManifest ? PASS : checkStaleState(subject);
+  // A state that only cannot be written still tells a deleted object from a pruned one.
+  const isWanted = item.live !== undefined || context.snapshot.staleState?.code === "StateRefused";
+  return isWanted && keepsManifest ? PASS : checkStaleState(subject);
 }

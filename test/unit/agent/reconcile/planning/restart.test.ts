@@ -145,11 +145,11 @@ test.each([
   [10_000, 400_000],
   [699_992, 300_000],
 ])(
-  "with %i bytes of status, the receipts of 40,000 objects are limited to %i bytes",
-  (statusBytes, expected) => {
+  "with %i bytes of hook runs, the receipts of 40,000 objects are limited to %i bytes",
+  (hookBytes, expected) => {
     const state = {
       ...EMPTY_STORED_STATE,
-      status: "s".repeat(statusBytes),
+      hooks: "h".repeat(hookBytes),
       receipts: "r".repeat(400_000),
     };
     const body = renderStateConfigMap(state, {

@@ -75,7 +75,7 @@ describe("the stored status", () => {
   });
 
   test("is empty when it is too large even without its lists", () => {
-    const problem = { where: "a", what: "x".repeat(700_000), expected: "" };
+    const problem = { where: "a", what: "x".repeat(1_100_000), expected: "" };
     expect(renderStatusText(stackStatus({ problems: [problem] }))).toBe("");
   });
 
@@ -84,7 +84,7 @@ describe("the stored status", () => {
       const objects = manyObjects(count, "Stalled", letter.repeat(1_000));
       return Buffer.byteLength(renderStatusText(stackStatus({ objects })));
     });
-    expect(Math.max(...sizes)).toBeLessThan(CONFIG_MAP_BYTES * 0.9);
+    expect(Math.max(...sizes)).toBeLessThan(CONFIG_MAP_BYTES);
   });
 
   test.each([
