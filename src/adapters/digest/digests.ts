@@ -1,6 +1,7 @@
 import { createHmac, hash, randomBytes, timingSafeEqual } from "node:crypto";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
+import type { ReadKeys } from "../../core/rollout/restart/keys.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";
 
@@ -65,23 +66,29 @@ function fingerprint(bytes: Uint8Array): string {
 class KeyRing implements ContentDigester {
   readonly #newestKey: Key;
   readonly #olderKeys: readonly Key[];
-  /** Caches each object's digest under the newest key, since contents rarely change. */
-  readonly #cachedDigest = memoize((object: JsonObject) => digestWithKey(this.#newestKey, object));
+  /** Caches each object's digests under the newest key, by the keys that they cover. */
+  readonly #cachedDigests = memoize((_: JsonObject) => new Map<string | undefined, string>());
 
   constructor(newest: Key, older: readonly Key[]) {
     this.#newestKey = newest;
     this.#olderKeys = older;
   }
 
-  digest(object: JsonObject): string {
-    return this.#cachedDigest(object);
+  digest(object: JsonObject, readKeys?: ReadKeys): string {
+    return this.#cachedDigests(object).getOrInsertComputed(readKeys?.join(), () =>
+      digestWithKey(this.#newestKey, object, readKeys),
+    );
   }
 
   isSame(object: JsonObject, digest: string): boolean | undefined {
     const [keyId] = digest.split(".", 1);
-    if (keyId === this.#newestKey.id) return isEqualConstantTime(this.digest(object), digest);
+    const readKeys = digest.split(":")[1]?.split(",");
+    if (keyId === this.#newestKey.id)
+      return isEqualConstantTime(this.digest(object, readKeys), digest);
     const key = this.#olderKeys.find((each) => each.id === keyId);
-    return key === undefined ? undefined : isEqualConstantTime(digestWithKey(key, object), digest);
+    return key === undefined
+      ? undefined
+      : isEqualConstantTime(digestWithKey(key, object, readKeys), digest);
   }
 }
 
@@ -90,32 +97,39 @@ function isEqualConstantTime(a: string, b: string): boolean {
   return left.length === right.length && timingSafeEqual(left, right);
 }
 
-function digestWithKey({ id, bytes }: Key, object: JsonObject): string {
+function digestWithKey({ id, bytes }: Key, object: JsonObject, readKeys: ReadKeys): string {
   const hmac = createHmac("sha256", bytes);
-  for (const part of contentParts(object)) {
+  for (const part of contentParts(object, readKeys)) {
     const length = Buffer.alloc(4);
     length.writeUInt32BE(part.length);
     hmac.update(length).update(part);
   }
-  return `${id}.${hmac.digest().subarray(0, DIGEST_BYTES).toString("hex")}`;
+  const digest = `${id}.${hmac.digest().subarray(0, DIGEST_BYTES).toString("hex")}`;
+  return readKeys === undefined ? digest : `${digest}:${readKeys.join()}`;
 }
 
 /** The hashed parts. Metadata is left out, and `data` is kept apart from `binaryData`. */
-function contentParts(object: JsonObject): readonly Buffer[] {
+function contentParts(object: JsonObject, readKeys: ReadKeys): readonly Buffer[] {
   const kind = textAt(object, "kind") ?? "";
   const encoding = kind === "Secret" ? "base64" : "utf8";
   return [
     Buffer.from(kind),
     Buffer.from(textAt(object, "type") ?? (kind === "Secret" ? "Opaque" : "")),
-    ...dataParts(object["data"], encoding),
+    ...dataParts(object["data"], encoding, readKeys),
     Buffer.from("binaryData"),
-    ...dataParts(object["binaryData"], "base64"),
+    ...dataParts(object["binaryData"], "base64", readKeys),
   ];
 }
 
-function dataParts(data: unknown, encoding: "base64" | "utf8"): readonly Buffer[] {
+function dataParts(
+  data: unknown,
+  encoding: "base64" | "utf8",
+  readKeys: ReadKeys,
+): readonly Buffer[] {
   if (!isJsonObject(data)) return [Buffer.from("0")];
-  const keys = Object.keys(data).toSorted();
+  const keys = Object.keys(data)
+    .filter((key) => readKeys?.includes(key) !== false)
+    .toSorted();
   return [
     Buffer.from(String(keys.length)),
     ...keys.flatMap((key) => {

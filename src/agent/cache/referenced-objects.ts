@@ -58,7 +58,7 @@ export class ReferencedObjects {
     return this.#retryAtMs.keys();
   }
 
-  select({ configSources }: RevisionIndex): void {
+  select({ configSources, refs }: RevisionIndex): void {
     const { config, ports, rules } = this.#setup;
     const watchesAll = rules.restarts.watch === "all";
     const labelSelector = watchesAll ? "" : `${CONTROL_KEYS.watchedBy}=${rules.manager}`;
@@ -69,13 +69,19 @@ export class ReferencedObjects {
         { apiVersion: "v1", kind: id.kind, namespace: id.namespace, labelSelector, name: "" },
       ]),
     );
-    const optedInSelections = new Map(
-      configSources
-        .filter(({ isOptedIn }) => isOptedIn && !watchesAll)
-        .map(({ id }) => [objectKey(id), namedSelection({ id, apiVersion: "v1" })]),
+    const optedIn = configSources.filter(({ isOptedIn }) => isOptedIn && !watchesAll);
+    // The stack's own objects are watched anyway.
+    const followed = configSources.filter(
+      ({ id, isFollowed }) => isFollowed && !refs.has(objectKey(id)),
     );
-    this.#namedSelections = new Map([...optedInSelections].slice(0, NAMED_WATCHES_MAX));
-    this.#unwatchedCount = optedInSelections.size - this.#namedSelections.size;
+    const namedSelections = new Map(
+      [...optedIn, ...followed].map(({ id }) => [
+        objectKey(id),
+        namedSelection({ id, apiVersion: "v1" }),
+      ]),
+    );
+    this.#namedSelections = new Map([...namedSelections].slice(0, NAMED_WATCHES_MAX));
+    this.#unwatchedCount = namedSelections.size - this.#namedSelections.size;
     if (this.#unwatchedCount > 0) {
       ports.log.warn(explainWatchLimit(this.#unwatchedCount), { stack: config.name });
     }

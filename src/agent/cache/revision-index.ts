@@ -21,7 +21,11 @@ import { findVersionCheckedKeys } from "../../core/rollout/graph/unversioned.ts"
 import { namespacesOf } from "../../core/rollout/owned/scope.ts";
 import { podTemplatePathOf, restartSettingOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
-import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
+import {
+  findConfigSources,
+  findOperatorSources,
+  isFollowedByDefault,
+} from "../../core/rollout/restart/sources.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -53,6 +57,8 @@ interface Reference {
   readonly id: ObjectId;
   /** Whether the referring object opts in to restarts, regardless of the source's labels. */
   readonly isOptedIn: boolean;
+  /** Another stack's commit to it restarts the pods, and any other change is reported. */
+  readonly isFollowed: boolean;
 }
 
 type Setup = Pick<StackSetup, "rules" | "stateId">;
@@ -134,5 +140,6 @@ function findReferences(
   return [...podSources, ...findOperatorSources(manifest, associations)].map((source) => ({
     id: configSourceId(source, id.namespace),
     isOptedIn: restartSetting === "on",
+    isFollowed: isFollowedByDefault(source, restarts),
   }));
 }

@@ -122,6 +122,15 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
     cause: "A Secret or ConfigMap that it uses has changed since a pod started.",
     nextStep: "Wait, or end what holds the restart.",
   },
+  RestartMissed: {
+    cause: "A watched Secret or ConfigMap has lost its label, and has changed since a pod started.",
+    nextStep: "Add the label `lockstep.dev/watched-by` again, or run `lockstep restart`.",
+  },
+  OldValue: {
+    cause:
+      "A Secret or ConfigMap has [changed outside Git](../concepts/restarts.md#changes-outside-git) since a pod read it.",
+    nextStep: "Run `lockstep restart`, or label the object with `lockstep.dev/watched-by`.",
+  },
   RestartsSlowed: {
     cause:
       "A Secret or ConfigMap that it uses [changes too often](../concepts/restarts.md#timing).",

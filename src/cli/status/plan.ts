@@ -220,7 +220,10 @@ function verbOf(object: ObjectStatus): Verb | undefined {
 /** The verb, if any, for an object whose action is `keep` (no apply). */
 function verbOfKeptObject({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
-  return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
+  const hasOldPods = conditions.some(({ type }) =>
+    ["RestartDue", "RestartMissed", "OldValue"].includes(type),
+  );
+  return hasOldPods ? "leave" : undefined;
 }
 
 /**

@@ -125,15 +125,16 @@ function recordOutcome(
 }
 
 /**
- * Counts a restart that a changed Secret or ConfigMap caused. A change from Git that also picks up
- * new content does not count.
+ * Counts a restart that a changed Secret or ConfigMap caused. A change from Git does not count,
+ * whether it is to the workload or to them.
  */
 function countRestarts(
   { nextHistory, step }: ObjectPlan,
   outcome: StepResult | undefined,
   { rules, nowMs }: Snapshot,
 ): ObjectHistory["restarts"] {
-  if (outcome?.kind !== "written" || step?.why !== "restart") return nextHistory.restarts;
+  const isCounted = step?.why === "restart" && step.restartsForCommit !== true;
+  if (outcome?.kind !== "written" || !isCounted) return nextHistory.restarts;
   const rateLimitContext = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
   return recordRestart(nextHistory.restarts, step.restartsFor, rateLimitContext);
 }

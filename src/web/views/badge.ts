@@ -46,6 +46,7 @@ const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
   RollbackRequested: { label: "Rolling back" },
   Reverting: { label: "Drifted", iconName: "drift" },
   Drifted: { label: "Drifted", iconName: "drift" },
+  RestartMissed: { label: "Needs restart" },
   Pruning: { label: "Pruning" },
   PruneWaiting: { label: "Pruning" },
   PruneHeld: { label: "Cannot prune" },

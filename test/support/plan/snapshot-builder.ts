@@ -56,7 +56,7 @@ const RULES: StackRules = {
   health: new Map(),
   versionPaths: new Map(),
   restarts: {
-    watch: "labelled",
+    watch: "commits",
     windowMs: 5_000,
     imagePullSecrets: false,
     rollAtOnce: 3,

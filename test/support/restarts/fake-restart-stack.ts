@@ -97,9 +97,9 @@ export class FakeRestartStack {
   }
 
   /** Replaces the agent with a new process. */
-  async restartAgent(): Promise<void> {
+  async restartAgent(config = this.#config): Promise<void> {
     await this.#fake.reconciler.close();
-    this.#fake = openFakeStack({ reuseFrom: this.#fake, config: this.#config });
+    this.#fake = openFakeStack({ reuseFrom: this.#fake, config });
   }
 
   /** How often a workload's pod template has changed since it was created. */

@@ -20,6 +20,8 @@ import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { ENCLOSING_KINDS } from "../../../core/plan/prune/removal.ts";
 import type { StackContents } from "../../../core/report/diff/switch-effects.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { restartAnnotationOf } from "../../../core/rollout/restart/rules.ts";
+import { findConfigSources, isFollowedByDefault } from "../../../core/rollout/restart/sources.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 
 interface Application {
@@ -115,6 +117,21 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
       kind === "Kustomization" &&
       !config.ownership.revert.includes(RESTART_MARK) &&
       manifests.some(({ id }) => ROLLING_KINDS.has(kindKey(id))),
+  },
+  {
+    code: "CommitsRestartPods",
+    what: "A commit to a ConfigMap or Secret restarts the pods that read it at their start",
+    before: "Both tools leave them running with the old value",
+    keep: "`secrets.watch: labelled`",
+    applies: ({ config, manifests }) =>
+      manifests.some(
+        ({ id, body }) =>
+          ROLLING_KINDS.has(kindKey(id)) &&
+          restartAnnotationOf(body) !== "off" &&
+          findConfigSources(body, ["spec", "template"], config.secrets).some((source) =>
+            isFollowedByDefault(source, config.secrets),
+          ),
+      ),
   },
   {
     code: "AutoscaledReplicasKept",

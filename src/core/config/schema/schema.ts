@@ -260,9 +260,11 @@ const fights = section({
 
 const secrets = section({
   watch: z
-    .enum(["labelled", "all", "off"])
-    .default("labelled")
-    .describe("Which referenced Secrets and ConfigMaps restart pods: `labelled`, `all` or `off`."),
+    .enum(["commits", "labelled", "all", "off"])
+    .default("commits")
+    .describe(
+      "What restarts pods: `labelled`, changes of labelled Secrets and ConfigMaps; `commits`, also commits to keys that a container reads at its start; `all`, every change; or `off`.",
+    ),
   window: text(checkDuration("0s", "1h"))
     .prefault("5s")
     .describe("Changes within this time cause one restart, 0s to 1h."),

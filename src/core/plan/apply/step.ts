@@ -68,6 +68,7 @@ export function planStep(
       : planOwnershipTransfers(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
+    ...(item.restart.isDue && item.restart.isFromCommit && { restartsForCommit: true }),
     // Several stacks may declare a Namespace, and the first to create it owns it.
     ...(live === undefined && kindKey(ref.id) === "Namespace" && { isOnlyIfAbsent: true }),
     ...(write.isPartial === true ? { isPartial: true } : {}),

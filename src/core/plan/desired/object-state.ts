@@ -156,6 +156,10 @@ interface ObjectPause {
 export interface RestartState {
   /** Sources whose content changed since the pods started. */
   readonly changedSources: readonly ObjectKey[];
+  /** A commit has changed one of them. The rate limit is only for other changes. */
+  readonly isFromCommit: boolean;
+  /** Sources of which a pod keeps an old value, because they are not watched. */
+  readonly missedSources: readonly { readonly id: ObjectId; readonly hasLostLabel: boolean }[];
   /** The changed sources whose new content is already in the cluster. */
   readonly changedLiveSources: readonly ObjectId[];
   /**
@@ -193,6 +197,8 @@ export interface RestartState {
 
 const NO_RESTART: RestartState = {
   changedSources: [],
+  isFromCommit: false,
+  missedSources: [],
   changedLiveSources: [],
   missingSources: [],
   predictedSources: [],

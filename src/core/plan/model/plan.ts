@@ -130,6 +130,8 @@ export interface WriteStep {
   readonly after: readonly ObjectKey[];
   /** The Secrets and ConfigMaps for which this step restarts the pods. */
   readonly restartsFor: readonly ObjectKey[];
+  /** A commit has changed one of `restartsFor`. */
+  readonly restartsForCommit?: true;
   /**
    * The write leaves some edits by others in place, so the object may still differ from the last
    * applied state afterwards.

@@ -3,6 +3,7 @@ import { isJsonEqual, objectAt } from "../../model/object/json.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
+import { digestContent } from "../../rollout/restart/content.ts";
 import {
   type ConfigSource,
   decideMarks,
@@ -11,6 +12,7 @@ import {
 import {
   ABSENT,
   formatMarks,
+  hasBaseline,
   type RestartMarks,
   readMarks,
   withoutBaselines,
@@ -101,9 +103,23 @@ function withPodReads(
   const sources = inputs.observedSources.map((each) => {
     const { source: current, reads } = observeReads(each.current, consumer, context);
     setOrDelete(sourceReads, current.slot, reads);
-    return { ...each, current };
+    return { ...each, current, predicted: withStalePods(each.predicted, current, context) };
   });
   return { sources, sourceReads: sourceReads.size === 0 ? undefined : sourceReads };
+}
+
+/** A write that leaves the keys of a workload as they are changes nothing about its pods. */
+function withStalePods(
+  predicted: ConfigSource | undefined,
+  current: ConfigSource,
+  { snapshot }: PlanContext,
+): ConfigSource | undefined {
+  const keys = snapshot.sources?.keys;
+  if (predicted?.state.kind !== "present" || current.state.kind !== "present" || !keys) {
+    return predicted;
+  }
+  const isSame = digestContent(predicted.state, keys) === digestContent(current.state, keys);
+  return isSame ? { ...current, state: predicted.state } : predicted;
 }
 
 function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
@@ -141,8 +157,9 @@ function withRestartDecision(inputs: RestartInputs, context: PlanContext): Objec
   const { ifNotRestarted, ifRestarted } = timing.markDecision;
   const reportedDecision = decideReportedSources(inputs, timing, context);
   const recordedSources = findMarksForHistory(reportedDecision.ifNotRestarted, liveMarks);
+  const missedSources = listMissedSources(item, reportedDecision);
   if (canStayUnmarked(inputs, timing)) {
-    return { ...item, restart: { ...item.restart, recordedSources } };
+    return { ...item, restart: { ...item.restart, recordedSources, missedSources } };
   }
   const markOptions = { template: templatePath, digest: context.snapshot.digest };
   const marks = timing.isDue ? ifRestarted : ifNotRestarted;
@@ -161,32 +178,35 @@ function withRestartDecision(inputs: RestartInputs, context: PlanContext): Objec
       changedSources: keysOf(item, reportedDecision.changed),
       lastAppliedWithMarks: findMarksToWrite(lastApplied, withMarksToRecord),
       recordedSources,
+      missedSources,
     },
   };
 }
 
-/**
- * Whether a live workload has no marks, and has restarts enabled by its chart instead of by an
- * annotation. A chart enables them by putting a random value into its pod metadata.
- */
-function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartInputs): boolean {
-  return (
-    liveMarks !== undefined &&
-    isUnmarked(liveMarks) &&
-    restartSettingOf(manifest) !== restartAnnotationOf(manifest.body)
-  );
+function listMissedSources(
+  item: ObjectState,
+  { missed }: MarkDecision,
+): RestartState["missedSources"] {
+  return missed.map((source) => ({
+    id: idOf(item, source),
+    hasLostLabel: source.state.kind === "present" && source.state.hasLostLabel === true,
+  }));
 }
 
 /**
- * Whether the marks can stay in memory until the workload or a source changes. Adding them alone
- * would be a needless write.
+ * Whether the marks can stay in memory until the workload or a source changes. Adding them alone would
+ * be a needless write, unless a user has opted in. A chart opts in by a random value in its pod metadata.
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
+  const { item, liveMarks, observedSources } = inputs;
+  const isByChart = restartSettingOf(item.manifest) !== restartAnnotationOf(item.manifest.body);
   return (
-    isUnmarkedWithChartRestarts(inputs) &&
+    liveMarks !== undefined &&
+    isUnmarked(liveMarks) &&
+    (isByChart || markDecision.ifNotRestarted.uids.size === 0) &&
     isRestartOnly &&
     markDecision.changed.length === 0 &&
-    !isSourceBeingWritten(inputs.observedSources)
+    !isSourceBeingWritten(observedSources)
   );
 }
 
@@ -238,7 +258,9 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   if (!isWaitOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
   const changed = keysOf(item, markDecision.changed);
   const limit = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  const deferredUntilMs = findDeferredUntil(item.history.restarts, changed, limit);
+  const deferredUntilMs = markDecision.isFromCommit
+    ? undefined
+    : findDeferredUntil(item.history.restarts, changed, limit);
   if (deferredUntilMs !== undefined) {
     return { ...notDue, dueAtMs: deferredUntilMs, deferredUntilMs };
   }
@@ -247,18 +269,28 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
 }
 
 /**
- * The marks to compare the sources with. A workload that was never applied takes the current
- * content as its baseline.
+ * The marks to compare the sources with. A source without a baseline gets the content that it has before this
+ * pass. So a first sync, or the first pass after an upgrade, restarts pods only for what it changes.
  */
 function findBaselineMarks(inputs: RestartInputs, context: PlanContext): RestartMarks | undefined {
-  const { item, liveMarks, observedSources } = inputs;
-  const marks = chooseHistoryOrLiveMarks(item.history.recordedSources, liveMarks);
-  if (isUnmarkedWithChartRestarts(inputs) && marks === liveMarks) {
-    const sources = observedSources.map(({ current }) => current);
-    return decideSourceMarks(inputs, sources, liveMarks, context).ifNotRestarted;
-  }
-  if (item.lastApplied.kind === "known") return marks;
-  return item.lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
+  const { item, observedSources } = inputs;
+  const marks = findTrustedMarks(inputs);
+  // Another tool deploys a workload that is only observed, and a take-over must not catch up for it.
+  if (marks === undefined || item.mode.mode !== "enforce") return marks;
+  const unrecorded = observedSources.flatMap(({ current }) =>
+    hasBaseline(marks.bySlot.get(current.slot)) ? [] : current,
+  );
+  if (unrecorded.length === 0) return marks;
+  const { bySlot } = decideSourceMarks(inputs, unrecorded, marks, context).ifNotRestarted;
+  const added = [...bySlot].filter(([, mark]) => hasBaseline(mark));
+  return { ...marks, bySlot: new Map([...marks.bySlot, ...added]) };
+}
+
+function findTrustedMarks({ item, liveMarks }: RestartInputs): RestartMarks | undefined {
+  const { history, lastApplied } = item;
+  if (lastApplied.kind === "known")
+    return chooseHistoryOrLiveMarks(history.recordedSources, liveMarks);
+  return lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
 }
 
 /**
@@ -275,7 +307,10 @@ function describeTiming(
   inputs: RestartInputs,
   { markDecision, ...timing }: Timing,
   context: PlanContext,
-): Omit<RestartState, "changedSources" | "lastAppliedWithMarks" | "recordedSources"> {
+): Omit<
+  RestartState,
+  "changedSources" | "lastAppliedWithMarks" | "recordedSources" | "missedSources"
+> {
   const { item, observedSources } = inputs;
   return {
     changedLiveSources: markDecision.changed.flatMap((source) =>
@@ -287,6 +322,7 @@ function describeTiming(
         : [],
     predictedSources: timing.isRestartOnly ? findPredictedChanges(inputs, context) : [],
     ...timing,
+    isFromCommit: markDecision.isFromCommit,
     waitsForConfigWrite:
       !timing.isRestartOnly && observedSources.some(({ isContentUnknown }) => isContentUnknown),
   };
@@ -325,8 +361,8 @@ function findSourcesMarkedAbsent(
   { item, liveMarks, observedSources }: RestartInputs,
   { snapshot }: PlanContext,
 ): readonly ConfigSource[] {
-  const isByLabel = snapshot.rules.restarts.watch === "labelled";
-  if (!isByLabel || restartSettingOf(item.manifest) === "on") return [];
+  const { watch } = snapshot.rules.restarts;
+  if (watch === "all" || watch === "off" || restartSettingOf(item.manifest) === "on") return [];
   return observedSources.flatMap(({ current }) => {
     const isMarkedAbsent = liveMarks?.bySlot.get(current.slot)?.baseline === ABSENT;
     const isUnlisted = current.state.kind === "absent" || current.state.kind === "unknown";

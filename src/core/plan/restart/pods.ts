@@ -2,14 +2,15 @@ import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { type JsonObject, numberAt } from "../../model/object/json.ts";
 import { ROLLING_KINDS } from "../../model/object/kind-family.ts";
-import { annotationOf } from "../../model/object/live-object.ts";
+import { annotationOf, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { isGenerationObserved } from "../../rollout/observed-generation.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
-import { type ConfigSource, isOtherContent } from "../../rollout/restart/decision.ts";
+import { isOtherContent } from "../../rollout/restart/content.ts";
+import type { ConfigSource } from "../../rollout/restart/decision.ts";
 import { hasBaseline, type RestartMarks } from "../../rollout/restart/marks.ts";
-import { isLeaving, listReaders, selectReadersOf } from "../../rollout/restart/readers.ts";
+import { listReaders, listReplacedPods, selectReadersOf } from "../../rollout/restart/readers.ts";
 import { type ReadsInputs, type SourceReads, updateReads } from "../../rollout/restart/reads.ts";
 import { hasWatchLabel } from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
@@ -30,8 +31,11 @@ export function observeReads(
   const { digest, memos, rules, sources } = context.snapshot;
   const { slot, state } = source;
   const anyMark = marks?.bySlot.get(slot);
-  const mark = hasBaseline(anyMark) ? anyMark : undefined;
-  const before = mark && item.history.sourceReads?.get(slot);
+  const isOnlyReported = state.kind === "present" && state.isOnlyReported === true;
+  const mark = hasBaseline(anyMark) && !isOnlyReported ? anyMark : undefined;
+  const isTracked = mark !== undefined || isOnlyReported;
+  const keepsRecord = state.kind === "present" ? isTracked : state.kind !== "unwatched";
+  const before = keepsRecord ? item.history.sourceReads?.get(slot) : undefined;
   const workload = observeWorkload(item, before !== undefined, context);
   const isVisible = state.kind === "present" || (state.kind === "absent" && source.isOptional);
   if (!isVisible || !workload || !sources?.keys) return { source, reads: before };
@@ -44,8 +48,8 @@ export function observeReads(
   const { manager } = rules;
   const inputs = { mark, readers, isMakingPods, keys: sources.keys, manager, digest };
   const reads = updateReads(before, { ...inputs, ...describeSource(source, manager) });
-  if (mark === undefined || workload.isScaledToZero) return { source, reads };
-  const isDoomed = isContentReverted(source, item, context);
+  if (!isTracked || workload.isScaledToZero) return { source, reads };
+  const isDoomed = !isOnlyReported && isContentReverted(source, item, context);
   const stalePods = readers
     .filter(({ id }) => isDoomed || reads.readers.get(id) !== reads.content)
     .map(({ pod }) => pod);
@@ -53,11 +57,10 @@ export function observeReads(
   const carried = stalePods.map((pod) => annotationOf(pod, `${CONTROL_PREFIXES.content}${slot}`));
   // The pods with another value have had their restart, even if their controller never gets to them.
   const wasRestarted =
-    state.kind === "present" && !isOtherContent(state.object, mark.baseline, sources.keys);
+    state.kind === "present" && mark && !isOtherContent(state, mark.baseline, sources.keys);
   const hasStalePods = stalePods.some(
     (pod, index) =>
-      !(wasRestarted && carried[index] !== mark.content) &&
-      !isLeaving(pod, live, workload.isRolling),
+      !(wasRestarted && carried[index] !== mark.content) && !workload.leavingPods.has(pod),
   );
   return { source: { ...source, hasStalePods, carried }, reads };
 }
@@ -65,7 +68,8 @@ export function observeReads(
 interface ObservedWorkload extends Pick<ReadsInputs, "isMakingPods"> {
   readonly live: JsonObject;
   readonly pods: readonly JsonObject[];
-  readonly isRolling: boolean;
+  /** They are deleted, or a rollout is replacing them. */
+  readonly leavingPods: ReadonlySet<JsonObject>;
   /** A change of its template then replaces no pod. */
   readonly isScaledToZero: boolean;
 }
@@ -85,7 +89,9 @@ function observeWorkload(
   if (pods.length === 0 && !hasRecord && !isScaledToZero) return undefined;
   const isRolling = !isPausedByStrategy(live) && !isLiveRolledOut(ref.id, context);
   const isMakingPods = isRolling && isGenerationObserved(rollout);
-  return { live, pods, isRolling, isMakingPods, isScaledToZero };
+  const replaced = isRolling ? listReplacedPods(rollout) : [];
+  const leavingPods = new Set([...pods.filter(isTerminating), ...replaced]);
+  return { live, pods, leavingPods, isMakingPods, isScaledToZero };
 }
 
 const LABEL_PATH = metadataPath("labels", CONTROL_KEYS.watchedBy);
@@ -93,12 +99,12 @@ const LABEL_PATH = metadataPath("labels", CONTROL_KEYS.watchedBy);
 function describeSource(
   { state }: ConfigSource,
   manager: string,
-): Pick<ReadsInputs, "object" | "isLabelled"> {
-  if (state.kind !== "present") return { object: undefined, isLabelled: true };
+): Pick<ReadsInputs, "source" | "isLabelled"> {
+  if (state.kind !== "present") return { source: undefined, isLabelled: true };
   const { object, hasLostLabel = false } = state;
   // A label from Git is restored if it is lost, so it goes only on purpose.
   const isByHand = hasWatchLabel(object, manager) && !isOwnPath(object, LABEL_PATH, manager);
-  return { object, isLabelled: hasLostLabel || isByHand };
+  return { source: state, isLabelled: hasLostLabel || isByHand };
 }
 
 /** Whether this pass reverts the source's data. Having the present content then does not help a pod. */

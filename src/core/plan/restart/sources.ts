@@ -16,12 +16,13 @@ import {
   configSourceId,
   listKey,
 } from "../../rollout/restart/source-view.ts";
-import type { UsedConfigSource } from "../../rollout/restart/sources.ts";
+import { isFollowedByDefault, type UsedConfigSource } from "../../rollout/restart/sources.ts";
 import type { LostSource } from "../../rollout/restart/warnings.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { isBookkeeping, type Query, type WriteStep } from "../model/plan.ts";
 import { preflightKey } from "../model/snapshot.ts";
+import { findCommitted } from "./committed.ts";
 
 /** A Secret or ConfigMap of one workload, before and after this pass. */
 export interface ObservedSource {
@@ -42,6 +43,7 @@ interface Consumer {
 
 /** A consumer, with its mark for one source. */
 interface SourceUse extends Consumer {
+  readonly usedSource: UsedConfigSource;
   readonly slot: string;
   /** The mark shows that the source existed and was watched. */
   readonly wasWatched: boolean;
@@ -82,8 +84,13 @@ export function observeConfigSource(
   const { memos, digest } = context.snapshot;
   // `slot` is the hash that identifies the source in annotation keys.
   const source = { kind, name, isOptional, slot: memos.call(slotOf, usedSource, digest) };
-  const use = { ...consumer, slot: source.slot, wasWatched: wasWatched(source.slot, consumer) };
-  const { value: state, queries } = findState(usedSource, id, use, context);
+  const use = {
+    ...consumer,
+    usedSource,
+    slot: source.slot,
+    wasWatched: wasWatched(source.slot, consumer),
+  };
+  const { value: state, queries } = findState(id, use, context);
   const current = { ...source, state };
   const step = context.decided.get(objectKey(id))?.step;
   if (step === undefined || isBookkeeping(step)) {
@@ -109,7 +116,6 @@ function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject 
 }
 
 function findState(
-  usedSource: UsedConfigSource,
   id: ObjectId,
   consumer: SourceUse,
   context: PlanContext,
@@ -130,7 +136,7 @@ function findState(
   // An earlier read has no data, which the comparison with the baseline needs.
   const lacksData = observation?.kind === "present" && observation.object === undefined;
   return observation === undefined || (lacksData && consumer.wasWatched)
-    ? stateOfUnlisted(usedSource, id, consumer, context)
+    ? stateOfUnlisted(id, consumer, context)
     : withoutQueries(stateOfRead(observation, consumer, context));
 }
 
@@ -152,7 +158,6 @@ function findCached(
  * label does not.
  */
 function stateOfUnlisted(
-  usedSource: UsedConfigSource,
   id: ObjectId,
   consumer: SourceUse,
   context: PlanContext,
@@ -162,7 +167,7 @@ function stateOfUnlisted(
   if (sources?.lists.get(listKey(id)) !== "") return withoutQueries({ kind: "unknown" });
   if (rules.restarts.watch === "all") return withoutQueries({ kind: "absent" });
   const query = { type: "config-source", ref: { id, apiVersion: "v1" } } as const;
-  const queries = needsDirectRead(usedSource, consumer) ? [query] : [];
+  const queries = needsDirectRead(consumer) ? [query] : [];
   return { value: { kind: "unknown" }, queries };
 }
 
@@ -189,13 +194,21 @@ function stateOfObject(
   context: PlanContext,
   isLive = true,
 ): ConfigSourceState {
-  const { item, slot } = consumer;
-  if (triggersRestarts(object, item, context)) return { kind: "present", object, isLive };
-  // A watch that the configuration or the workload's annotation ends needs no warning.
-  const hadLabel = consumer.wasWatched && item.history.sourceReads?.get(slot)?.isLabelled !== false;
-  return hadLabel && labelOf(object, CONTROL_KEYS.watchedBy) !== WATCH_OFF
-    ? { kind: "present", object, isLive, hasLostLabel: true }
-    : { kind: "unwatched" };
+  const { item, slot, usedSource } = consumer;
+  const watched = { kind: "present", object, isLive, readKeys: usedSource.readKeys } as const;
+  if (triggersRestarts(object, item, context)) return watched;
+  const isFollowed = isFollowedByDefault(usedSource, context.snapshot.rules.restarts);
+  const followed = { ...watched, readKeys: usedSource.startKeys };
+  const committed = isFollowed ? findCommitted(followed, isLive, context) : undefined;
+  if (committed !== undefined) return { ...followed, committed };
+  // A watch that the configuration or the workload's annotation ends needs no warning. Without a record,
+  // the uid label tells a source that was opted in from one that was followed by default.
+  const hadLabel =
+    consumer.wasWatched &&
+    (item.history.sourceReads?.get(slot)?.isLabelled ?? (consumer.marks?.uids.size ?? 0) > 0);
+  const isEnded = labelOf(object, CONTROL_KEYS.watchedBy) === WATCH_OFF;
+  if (hadLabel && !isEnded) return { ...watched, hasLostLabel: true };
+  return isFollowed && !isEnded ? { ...followed, isOnlyReported: true } : { kind: "unwatched" };
 }
 
 /**
@@ -220,8 +233,8 @@ function triggersRestarts(
  * Whether to read a source by name. A list by label cannot distinguish a deleted source from an
  * unlabelled one, which matters if the source was watched before, or is optional and has no mark.
  */
-function needsDirectRead(usedSource: UsedConfigSource, consumer: SourceUse): boolean {
-  const { item, marks, slot } = consumer;
+function needsDirectRead(consumer: SourceUse): boolean {
+  const { item, marks, slot, usedSource } = consumer;
   if (item.mode.mode !== "enforce") return false;
   if (usedSource.isLabelOnly === true) return (marks?.uids.size ?? 0) > 0;
   return consumer.wasWatched || (usedSource.isOptional && marks?.bySlot.has(slot) !== true);

@@ -29,7 +29,7 @@ import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherGitOpsTool } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
 import { compareWithGit, isAdopted } from "./drifts.ts";
-import { describeRestart } from "./restarts.ts";
+import { describeOldValues, describeRestart } from "./restarts.ts";
 
 /** The conditions that accompany an object's phase. */
 export function describeConditions(
@@ -53,6 +53,7 @@ export function describeConditions(
     ...strippedLabelConditions(item, decision),
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, snapshot),
+    ...describeOldValues(item, snapshot),
   ];
 }
 

@@ -1,5 +1,7 @@
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { countText, listText } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
+import { objectKey } from "../../model/object/object-id.ts";
 import {
   listRateLimitedSources,
   type RateLimitedSource,
@@ -27,6 +29,29 @@ export function describeRestart(
   const timing = isSuspended ? SUSPENDED_TEXT : explainRestartTiming(item, decision);
   const message = `${timing}: ${cause}`;
   return [{ type: "RestartDue", message }];
+}
+
+/** Names the Secrets and ConfigMaps of which the pods keep an old value, and how to end that. */
+export function describeOldValues(
+  { key, restart }: ObjectState,
+  { rules }: Snapshot,
+): readonly Condition[] {
+  const label = `${CONTROL_KEYS.watchedBy}=${rules.manager}`;
+  const groups = Map.groupBy(restart.missedSources, ({ hasLostLabel }) => hasLostLabel);
+  return [...groups].map(([hasLostLabel, sources]) => {
+    const keys = sources.map(({ id }) => objectKey(id));
+    const fact = `its pods keep an old value of ${listText(keys, NAMES_MAX)}`;
+    const byHand = `run lockstep restart ${key}`;
+    return hasLostLabel
+      ? {
+          type: "RestartMissed",
+          message: `${fact}, whose label was removed; add ${label} again, or ${byHand}`,
+        }
+      : {
+          type: "OldValue",
+          message: `${fact}; ${byHand}, or add the label ${label} there to restart them at every change`,
+        };
+  });
 }
 
 const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended";
@@ -65,7 +90,8 @@ export function describeRestartRateLimit(
   { rules, nowMs }: Snapshot,
 ): RateLimitDescription {
   const limit = { rules: rateLimitRules(rules.restarts, rules.fights), nowMs };
-  const nextHistory = recordChangedSources(history.restarts, restart.changedSources, limit);
+  const limited = restart.isFromCommit ? [] : restart.changedSources;
+  const nextHistory = recordChangedSources(history.restarts, limited, limit);
   const rateLimitedSources = listRateLimitedSources(nextHistory, limit);
   const requeueAtMs = earliest(rateLimitedSources.map(({ endsMs }) => endsMs));
   return { conditions: rateLimitConditions(rateLimitedSources), requeueAtMs, nextHistory };

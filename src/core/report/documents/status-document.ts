@@ -107,6 +107,10 @@ const condition = z.object({
     "Hook",
     "RestartDue",
     "RestartsSlowed",
+    /** A watched Secret or ConfigMap has lost its label and then changed. */
+    "RestartMissed",
+    /** Its pods keep an old value of a Secret or ConfigMap that nobody has asked to watch. */
+    "OldValue",
     /** Kubernetes does not continue until a person runs the command in the message. */
     "ActionRequired",
   ]),

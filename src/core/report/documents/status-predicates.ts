@@ -49,6 +49,12 @@ export function awaitsRestart({
   return isDue && mode === "enforce" && phase === "Ready";
 }
 
+/** The workloads whose pods have missed a change of a Secret or ConfigMap that has lost its label. */
+export const listMissedRestarts: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
+  memoizeScan((objects) =>
+    objects.filter(({ conditions }) => conditions.some(({ type }) => type === "RestartMissed")),
+  );
+
 /**
  * The new (`changed`) and the old (`replaced`) status of each object that may have changed.
  * Statuses at the same index are compared by reference.

@@ -4,6 +4,7 @@ import {
   isOpenDrift,
   isSettled,
   isTipRejected,
+  listMissedRestarts,
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
@@ -123,6 +124,8 @@ function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   if (object !== undefined) return describeObject(object, nameOf);
   const drift = stack.drift.find(isOpenDrift);
   if (drift !== undefined) return `${nameOf(drift.id)}: ${explainDriftWithValues(drift)}`;
+  const [stale] = listMissedRestarts(stack.objects);
+  if (stale !== undefined) return describeObject(stale, nameOf);
   const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
   return orphan && `${nameOf(orphan.id)}: ${explainOrphan(orphan, stack)}`;
 }

@@ -91,6 +91,8 @@ export const EFFECTS = {
   RollbackRequested: WAIT,
   Reverting: { ...FAULT, progress: "continues" },
   Drifted: FAULT,
+  /** Pods keep an old value of a Secret or ConfigMap that has lost the label with which it was watched. */
+  RestartMissed: FAULT,
   Pruning: { ...WAIT, ...PRUNE, progress: "continues", history: "in-progress" },
   /** A prune waits for a pod that is about to end. */
   PruneWaiting: { ...WAIT, ...PRUNE, progress: "continues" },

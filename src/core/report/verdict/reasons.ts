@@ -14,6 +14,7 @@ import {
   isPruneHeldByUpgrade,
   isSettled,
   isTipRejected,
+  listMissedRestarts,
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { EFFECTS, REASONS, type Reason } from "./effects.ts";
@@ -72,6 +73,7 @@ function findStackReasons(status: StackStatus): readonly Reason[] {
     HeldByWindow: status.window !== undefined,
     Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
     RepairedByHand: status.manualRepairs !== undefined,
+    RestartMissed: listMissedRestarts(status.objects).length > 0,
     Removed: status.removed,
     Unobserved: status.unobserved,
   });

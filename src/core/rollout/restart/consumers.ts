@@ -1,6 +1,7 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Mode } from "../../model/base/mode.ts";
+import { labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import type { Consumer } from "../../report/documents/consumers.ts";
@@ -15,7 +16,7 @@ import {
   restartAnnotationOf,
   restartSettingOf,
 } from "./rules.ts";
-import { configReferenceFieldsOf } from "./sources.ts";
+import { configReferenceFieldsOf, findConfigSources, isFollowedByDefault } from "./sources.ts";
 
 export interface ConsumerInputs {
   /** The agent's name, as in the `watched-by` label. */
@@ -39,6 +40,9 @@ export function describeConsumers(
   const { associations = [], observation } = inputs;
   const associationIndex = indexAssociations(associations);
   const liveSource = observation.kind === "present" ? observation.object : undefined;
+  const isInGit =
+    manifests.some(({ id }) => objectKey(id) === objectKey(secretOrConfigMap)) ||
+    (liveSource !== undefined && labelOf(liveSource, CONTROL_KEYS.stack) !== undefined);
   return manifests.flatMap((manifest) => {
     const podSpecs =
       manifest.id.namespace === secretOrConfigMap.namespace
@@ -63,7 +67,7 @@ export function describeConsumers(
     const effect =
       operatorFields.length > 0 && !isUsedByRestartablePods
         ? noEffect("its operator handles restarts")
-        : effectOn(manifest, podReferences, inputs);
+        : effectOn(manifest, podReferences, { ...inputs, isInGit });
     return [{ id: objectKey(manifest.id), places, ...effect }];
   });
 }
@@ -73,17 +77,29 @@ type Effect = Pick<Consumer, "effect" | "why">;
 function effectOn(
   manifest: Manifest,
   podReferences: readonly ConfigReference[],
-  inputs: ConsumerInputs,
+  inputs: ConsumerInputs & { readonly isInGit: boolean },
 ): Effect {
   const { id } = manifest;
-  if (podTemplatePathOf(id, inputs.restarts) === undefined) {
+  const templatePath = podTemplatePathOf(id, inputs.restarts);
+  if (templatePath === undefined) {
     const fallback = noEffect(`secrets.templates has no pod template path for ${kindKey(id)}`);
     return EFFECT_BY_KIND.get(kindKey(id)) ?? fallback;
   }
   const reason = findNoRestartReason(manifest, podReferences, inputs);
-  return reason === undefined
-    ? { effect: "restart", why: explainRestart(manifest, inputs) }
-    : noEffect(reason);
+  if (reason !== undefined) return noEffect(reason);
+  if (isWatched(manifest, inputs))
+    return { effect: "restart", why: explainRestart(manifest, inputs) };
+  const isFollowed = findConfigSources(manifest.body, templatePath, inputs.restarts).some(
+    (source) =>
+      podReferences.some(({ kind, name }) => kind === source.kind && name === source.name) &&
+      isFollowedByDefault(source, inputs.restarts),
+  );
+  return isFollowed && inputs.isInGit
+    ? {
+        effect: "restart",
+        why: "a commit counts if it changes a key that a container reads at its start",
+      }
+    : noEffect(`it has no label ${CONTROL_KEYS.watchedBy}: ${inputs.agent}`);
 }
 
 /** The kinds whose pods are not restarted on a change, with the reason. */
@@ -98,7 +114,7 @@ function noEffect(why: string): Effect {
   return { effect: "none", why };
 }
 
-/** Why a restartable workload is not restarted, or `undefined` if it is. */
+/** Why a restartable workload is not restarted even for a watched object, if so. */
 function findNoRestartReason(
   manifest: Manifest,
   podReferences: readonly ConfigReference[],
@@ -112,9 +128,7 @@ function findNoRestartReason(
   if (!restarts.imagePullSecrets && podReferences.every((each) => each.isImagePullSecret)) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }
-  return isWatched(manifest, inputs)
-    ? undefined
-    : `it has no label ${CONTROL_KEYS.watchedBy}: ${inputs.agent}`;
+  return undefined;
 }
 
 function isWatched(manifest: Manifest, { agent, restarts, observation }: ConsumerInputs): boolean {

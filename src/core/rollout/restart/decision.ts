@@ -2,6 +2,7 @@ import { setOrDelete } from "../../model/base/collections.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import type { ConfigReference } from "../references/config-references.ts";
+import { type Content, digestContent, isOtherContent } from "./content.ts";
 import {
   ABSENT,
   chooseTemplateValue,
@@ -9,20 +10,24 @@ import {
   NOT_WATCHED,
   type RestartMark,
   type RestartMarks,
-  UNKNOWN_CONTENT,
 } from "./marks.ts";
 import type { ContentDigester } from "./source-view.ts";
 
+export interface PresentSource extends Content {
+  readonly kind: "present";
+  /** False if `object` is the predicted result of a write in this pass. */
+  readonly isLive: boolean;
+  /** It was watched by its label. The write that removed the label is the last one that counts. */
+  readonly hasLostLabel?: true;
+  /** Set if only commits restart the pods: the object as Git has it. */
+  readonly committed?: JsonObject;
+  /** No change restarts the pods, but the status names those that keep an old value. */
+  readonly isOnlyReported?: true;
+}
+
 /** The state of a Secret or ConfigMap that a workload uses. */
 export type ConfigSourceState =
-  | {
-      readonly kind: "present";
-      readonly object: JsonObject;
-      /** False if `object` is the predicted result of a write in this pass. */
-      readonly isLive: boolean;
-      /** It was watched by its label. The write that removed the label is the last one that counts. */
-      readonly hasLostLabel?: true;
-    }
+  | PresentSource
   | { readonly kind: "absent" }
   /** Changes to this Secret or ConfigMap do not restart the workload. */
   | { readonly kind: "unwatched" }
@@ -57,6 +62,10 @@ export interface MarkDecision {
    * The sources that need a restart, in the order of their references.
    */
   readonly changed: readonly ConfigSource[];
+  /** A commit has changed one of them. */
+  readonly isFromCommit: boolean;
+  /** The sources of which a pod keeps an old value, because nothing restarts it. */
+  readonly missed: readonly ConfigSource[];
 }
 
 export interface MarkInputs {
@@ -85,25 +94,33 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
   const { liveMarks, keys } = inputs;
   const kept = new Map<string, RestartMark>();
   const restarted = new Map<string, RestartMark>();
+  const missed: ConfigSource[] = [];
+  let isFromCommit = false;
   for (const source of sources) {
     const { slot, state } = source;
     const mark = liveMarks?.bySlot.get(slot);
-    if (
-      state.kind !== "present" ||
-      keys === undefined ||
-      (state.hasLostLabel && mark?.isUnlabelled)
-    ) {
+    if (state.kind !== "present" || keys === undefined) {
       setOrDelete(kept, slot, decideWithoutDigest(source, mark));
       continue;
     }
-    const digest = keys.digest(state.object);
+    const change = hasBaseline(mark) ? findChange(source, state, mark, keys) : undefined;
+    const digest = digestContent({ ...state, object: state.committed ?? state.object }, keys);
     const seen = { baseline: digest, ...(state.hasLostLabel && { isUnlabelled: true as const }) };
-    if (hasBaseline(mark) && needsRestart(source, state.object, mark, keys)) {
+    if (state.isOnlyReported) {
+      setOrDelete(kept, slot, mark && withoutBaseline(mark));
+      if (source.hasStalePods === true) missed.push(source);
+    } else if (state.hasLostLabel && mark?.isUnlabelled) {
+      kept.set(slot, mark);
+      if (change !== undefined) missed.push(source);
+    } else if (mark !== undefined && change !== undefined) {
       // The label may be back, which must count even if it goes again before the restart.
       kept.set(slot, { baseline: mark.baseline, content: mark.content });
       restarted.set(slot, { ...seen, content: chooseTemplateValue(digest, mark, source.carried) });
+      isFromCommit ||= change === "commit";
     } else {
-      kept.set(slot, { ...seen, content: liveMarks === undefined ? digest : mark?.content });
+      // Unless a source is opted in, the pod template stays as Git has it until the first restart.
+      const isNew = liveMarks === undefined && isOptedIn(state);
+      kept.set(slot, { ...seen, content: isNew ? digest : mark?.content });
     }
   }
   for (const [slot, mark] of findLeftoverMarks(sources, inputs)) {
@@ -114,6 +131,8 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
     ifNotRestarted: { bySlot: kept, uids },
     ifRestarted: { bySlot: new Map([...kept, ...restarted]), uids },
     changed: sources.filter(({ slot }) => restarted.has(slot)),
+    isFromCommit,
+    missed,
   };
 }
 
@@ -149,20 +168,22 @@ function decideWithoutDigest(
   }
 }
 
-function needsRestart(
-  { hasStalePods }: ConfigSource,
-  object: JsonObject,
-  { baseline }: RestartMark,
-  keys: ContentDigester,
-): boolean {
-  return hasStalePods ?? isOtherContent(object, baseline, keys);
+function isOptedIn({ committed, isOnlyReported }: PresentSource): boolean {
+  return committed === undefined && isOnlyReported !== true;
 }
 
-/** Whether a recorded digest stands for another content than the object's. */
-export function isOtherContent(object: JsonObject, digest: string, keys: ContentDigester): boolean {
-  // `isSame` is `undefined` if the baseline's key no longer exists, which is not a change. The
-  // baseline is recorded again under the newest key.
-  return digest === ABSENT || digest === UNKNOWN_CONTENT || keys.isSame(object, digest) === false;
+/** Why the pods need a restart, if they do. By default, none restarts onto a value that is not from Git. */
+function findChange(
+  { hasStalePods }: ConfigSource,
+  state: PresentSource,
+  { baseline }: RestartMark,
+  keys: ContentDigester,
+): "commit" | "other" | undefined {
+  if (!(hasStalePods ?? isOtherContent(state, baseline, keys))) return undefined;
+  if (state.committed === undefined) return "other";
+  const inGit = { ...state, object: state.committed };
+  if (isOtherContent(inGit, baseline, keys)) return "commit";
+  return digestContent(inGit, keys) === digestContent(state, keys) ? "other" : undefined;
 }
 
 /**
@@ -174,7 +195,7 @@ function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
 }
 
 /**
- * The uids of the sources, for the workload's labels. While any source's state is unknown, all
+ * The uids of the sources that are opted in, for the workload's labels. While any source's state is unknown, all
  * existing uid labels are kept.
  */
 function findUids(
@@ -183,7 +204,7 @@ function findUids(
 ): ReadonlySet<string> {
   const sources = [...restarting, ...labelOnly];
   const presentUids = sources.flatMap(({ state }) =>
-    state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
+    state.kind === "present" && isOptedIn(state) ? uidOf(state.object) || [] : [],
   );
   const isAnyUnknown = sources.some(({ state }) => state.kind === "unknown");
   return new Set(isAnyUnknown ? [...(liveMarks?.uids ?? []), ...presentUids] : presentUids);

@@ -2,15 +2,11 @@ import { RESTARTED_AT } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
-import {
-  annotationOf,
-  createdAt,
-  isTerminating,
-  podTemplateOf,
-  uidOf,
-} from "../../model/object/live-object.ts";
+import { annotationOf, createdAt, podTemplateOf, uidOf } from "../../model/object/live-object.ts";
 import { listContainers } from "../pods/containers.ts";
+import { findPodRevisions } from "../pods/revisions.ts";
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
+import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf } from "../status-fields.ts";
 
 /** Something that has read a Secret or ConfigMap: one run of a container, or a pod's volumes. */
@@ -21,6 +17,8 @@ export interface Reader {
   readonly container: string | undefined;
   /** It read no earlier than this, by the API server's clock. */
   readonly earliestMs: number;
+  /** Reloader or Wave has restarted its workload, which they do in reaction to a write. */
+  readonly hasRestarter: boolean;
 }
 
 /** Times are cut to whole seconds, and the kubelet builds the environment before the start. */
@@ -33,13 +31,14 @@ export function listReaders(pod: JsonObject, digest: Digest): readonly Reader[] 
   // The kubelet sets `startTime` after the scheduling, so its clock is ahead by at most this much.
   const aheadMs =
     (parseTime(textAt(pod, "status", "startTime") ?? "") ?? scheduledMs) - scheduledMs;
+  const hasRestarter = hasRestarterMark(pod);
   function readerOf(container: string | undefined, startMs: number, restarts: number): Reader {
     const id = digest(`${uidOf(pod)} ${container} ${startMs} ${restarts}`).slice(0, 8);
     const earliestMs = Math.max(
       scheduledMs,
       startMs === 0 ? 0 : startMs - aheadMs - START_SLACK_MS,
     );
-    return { id, pod, container, earliestMs };
+    return { id, pod, container, earliestMs, hasRestarter };
   }
   const isRunning = textAt(pod, "status", "phase") === "Running";
   const runs = listContainers(pod).flatMap(({ name, runningSinceMs, lastRun, restarts, state }) => {
@@ -48,6 +47,19 @@ export function listReaders(pod: JsonObject, digest: Digest): readonly Reader[] 
     return hasStarted ? [readerOf(name, startMs ?? 0, restarts)] : [];
   });
   return [readerOf(undefined, 0, 0), ...runs];
+}
+
+/**
+ * @see https://github.com/stakater/Reloader
+ * @see https://github.com/wave-k8s/wave
+ */
+function hasRestarterMark(pod: JsonObject): boolean {
+  const annotations = ["reloader.stakater.com/last-reloaded-from", "wave.pusher.com/config-hash"];
+  const variables = listAt(pod, "spec", "containers").flatMap((each) => listAt(each, "env"));
+  return (
+    annotations.some((key) => annotationOf(pod, key) !== undefined) ||
+    variables.some((each) => textAt(each, "name")?.startsWith("STAKATER_"))
+  );
 }
 
 /**
@@ -77,9 +89,15 @@ export function selectReadersOf(
 /** The template annotations of `lockstep restart` and `kubectl rollout restart`. */
 const BY_HAND = [RESTARTED_AT, "kubectl.kubernetes.io/restartedAt"];
 
-/** Whether a pod is on its way out: it is deleted, or a restart by hand has not reached it yet. */
-export function isLeaving(pod: JsonObject, workload: JsonObject, isRolling: boolean): boolean {
-  const template = podTemplateOf(workload) ?? {};
-  const isOutdated = BY_HAND.some((key) => annotationOf(pod, key) !== annotationOf(template, key));
-  return isTerminating(pod) || (isRolling && isOutdated);
+/**
+ * The pods that a running rollout is going to replace, whoever began it. The annotations show a restart
+ * by hand before the controller has seen it.
+ */
+export function listReplacedPods(rollout: RolloutStatus): readonly JsonObject[] {
+  const template = podTemplateOf(rollout.object) ?? {};
+  const { old, updated } = findPodRevisions(rollout);
+  const restarted = updated.filter((pod) =>
+    BY_HAND.some((key) => annotationOf(pod, key) !== annotationOf(template, key)),
+  );
+  return [...old, ...restarted];
 }

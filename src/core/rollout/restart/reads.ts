@@ -4,7 +4,8 @@ import type { Digest } from "../../model/base/digest.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { createdAt, resourceVersionOf } from "../../model/object/live-object.ts";
-import { isOtherContent } from "./decision.ts";
+import { digestContent, isOtherContent } from "./content.ts";
+import type { PresentSource } from "./decision.ts";
 import { ABSENT, type RestartMark, UNKNOWN_CONTENT } from "./marks.ts";
 import type { Reader } from "./readers.ts";
 import type { ContentDigester } from "./source-view.ts";
@@ -40,8 +41,8 @@ interface SourceVersion {
 
 export interface ReadsInputs {
   /** `undefined` for an optional source that does not exist. */
-  readonly object: JsonObject | undefined;
-  /** `undefined` if the source was not watched until now. */
+  readonly source: PresentSource | undefined;
+  /** `undefined` if the source is only reported, or was not watched until now. */
   readonly mark: RestartMark | undefined;
   readonly readers: readonly Reader[];
   /** The controller is making pods, so one may exist that the watch has not delivered yet. */
@@ -61,15 +62,19 @@ const SECOND_MS = 1_000;
  * is unknown, and the reader counts as stale.
  */
 export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs): SourceReads {
-  const { object, mark, keys, isLabelled } = inputs;
-  const content = object === undefined ? ABSENT : keys.digest(object);
+  const { source, mark, keys, isLabelled } = inputs;
+  const content = source === undefined ? ABSENT : digestContent(source, keys);
   /** Spells the present content with the newest key. */
   function normalize(read: string): string {
-    return object === undefined || isOtherContent(object, read, keys) ? read : content;
+    return source === undefined || isOtherContent(source, read, keys) ? read : content;
   }
-  const now = { ...versionOf(object ?? {}, inputs.digest), content, template: mark?.content ?? "" };
+  const now = {
+    ...versionOf(source?.object ?? {}, inputs.digest),
+    content,
+    template: mark?.content ?? "",
+  };
   const baseline = normalize(mark?.baseline ?? content);
-  if (before === undefined || mark === undefined) {
+  if (before === undefined) {
     // Pods that were never watched are trusted, so that a new label or an upgrade restarts nothing.
     const readers = inputs.readers.map(({ id, earliestMs }): [string, string] => {
       const isInDoubt = baseline !== content && earliestMs >= now.writtenMs;
@@ -80,12 +85,14 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
   const last = { ...before, content: normalize(before.content) };
   const wasRestarted = last.template !== now.template;
   const provenFromMs = findProvenTime(last, now, inputs);
-  function readBy({ id, earliestMs }: Reader): string {
+  function readBy({ id, earliestMs, hasRestarter }: Reader): string {
     const known = last.readers.get(id);
     if (known !== undefined) return normalize(known);
     // Lockstep writes a source before the template, so its own pods are later even in the same second.
+    // So are those of another restarter.
     const isOwn = wasRestarted && last.content !== content && baseline === content;
-    return earliestMs >= (isOwn ? now.writtenMs : provenFromMs) ? content : UNKNOWN_CONTENT;
+    const fromMs = isOwn || hasRestarter ? Math.min(now.writtenMs, provenFromMs) : provenFromMs;
+    return earliestMs >= fromMs ? content : UNKNOWN_CONTENT;
   }
   const readers = new Map(inputs.readers.map((each) => [each.id, readBy(each)]));
   // A pod that appears after this look is later than the write, even if it is of the same second.
@@ -98,8 +105,10 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
 function findProvenTime(
   last: SourceReads,
   now: SourceVersion & Pick<SourceReads, "content" | "template">,
-  { object, manager }: ReadsInputs,
+  { source, manager }: ReadsInputs,
 ): number {
+  // The status names a pod only if it is known to be older than a change.
+  if (source?.isOnlyReported) return last.content === now.content ? 0 : now.writtenMs;
   // The pods of a restart are newer than what caused it, whatever the clocks say. So none loops.
   const sinceMs = last.template === now.template ? last.sinceMs : 0;
   if (last.version === now.version) return sinceMs;
@@ -113,7 +122,7 @@ function findProvenTime(
     return isSame && last.metadata !== now.metadata ? sinceMs : Infinity;
   }
   // Lockstep writes only over a version that it has looked at.
-  const isOwnWrite = readManagerEntries(object ?? {})
+  const isOwnWrite = readManagerEntries(source?.object ?? {})
     .entries.filter(ownsData)
     .every((each) => each.manager === manager || timeOf(each.time) <= last.writtenMs);
   return isWatchedThrough && isOwnWrite ? sinceMs : now.writtenMs + SECOND_MS;

@@ -10,10 +10,10 @@ import type { PodTemplatePaths } from "../references/pod-references.ts";
 /** The `secrets` section of the configuration. */
 export interface RestartRules {
   /**
-   * Which Secrets and ConfigMaps are watched: those with the `watched-by` label, all referenced
-   * ones, or none.
+   * Which changes of Secrets and ConfigMaps restart pods: any of those with the `watched-by` label, any of
+   * all referenced ones, or none. `commits` adds to `labelled` the commits to keys that are read at the start.
    */
-  readonly watch: "labelled" | "all" | "off";
+  readonly watch: "commits" | "labelled" | "all" | "off";
   /** Changes within this time are combined into one rollout. */
   readonly windowMs: number;
   /** Whether changes to image pull secrets restart pods. */

@@ -2,6 +2,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
 import type { Unreadable } from "../../model/object/observation.ts";
 import type { ConfigReference } from "../references/config-references.ts";
+import type { ReadKeys } from "./keys.ts";
 
 /** The result of a GET of a Secret or ConfigMap, or its absence from a watch by name. */
 export interface ConfigSourceRead {
@@ -52,8 +53,11 @@ export function configSourceId(
  * content. A digest names its key (`k1.9f86…`), so rotating the key is not a change.
  */
 export interface ContentDigester {
-  /** The digest of an object's content under the newest key. */
-  digest(source: JsonObject): string;
+  /**
+   * The digest of an object's content under the newest key. One that covers only some of the object's
+   * keys names them (`k1.9f86…:host,port`), so it can be checked after a workload has begun to read others.
+   */
+  digest(source: JsonObject, readKeys?: ReadKeys): string;
   /**
    * Whether a digest matches the object's content. Returns `undefined` if its key no longer exists.
    */

@@ -5,6 +5,8 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import type { Association, AssociationIndex } from "../graph/associations/association-index.ts";
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
 import { findFieldReferences } from "../references/field-references.ts";
+import { findStartReferences, type KeyReference, type ReadKeys, unionOfKeys } from "./keys.ts";
+import type { RestartRules } from "./rules.ts";
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
 export interface UsedConfigSource {
@@ -12,6 +14,10 @@ export interface UsedConfigSource {
   readonly name: string;
   /** All references to it are optional. */
   readonly isOptional: boolean;
+  /** The keys that the pods read in any way. */
+  readonly readKeys: ReadKeys;
+  /** The keys that a container reads only when it starts. */
+  readonly startKeys: ReadKeys;
   /**
    * Lockstep only labels the custom resource with this object's uid, and leaves restarts to the
    * operator.
@@ -42,14 +48,34 @@ export function findAllConfigSources(
   templatePath: readonly string[],
   { imagePullSecrets }: FindOptions,
 ): readonly UsedConfigSource[] {
-  const sources = new Map<string, UsedConfigSource>();
-  for (const reference of findConfigReferences(objectAt(body, ...templatePath, "spec") ?? {})) {
-    if (reference.isImagePullSecret && !imagePullSecrets) continue;
-    const { kind, name } = reference;
-    const isOptional = reference.isOptional && sources.get(`${kind}/${name}`)?.isOptional !== false;
-    sources.set(`${kind}/${name}`, { kind, name, isOptional });
-  }
-  return [...sources.values()];
+  const spec = objectAt(body, ...templatePath, "spec") ?? {};
+  const references = findConfigReferences(spec).filter(
+    ({ isImagePullSecret }) => imagePullSecrets || !isImagePullSecret,
+  );
+  const bySource = Map.groupBy(references, sourceOf);
+  const atStart = Map.groupBy(findStartReferences(spec), sourceOf);
+  return uniqueBy(references, sourceOf).map((first) => {
+    const all = bySource.get(sourceOf(first)) ?? [];
+    return {
+      kind: first.kind,
+      name: first.name,
+      isOptional: all.every(({ isOptional }) => isOptional),
+      readKeys: unionOfKeys(all),
+      startKeys: unionOfKeys(atStart.get(sourceOf(first)) ?? []),
+    };
+  });
+}
+
+function sourceOf({ kind, name }: KeyReference): string {
+  return `${kind}/${name}`;
+}
+
+/** Whether pods keep a value of the source until they restart, and `secrets.watch` follows such values. */
+export function isFollowedByDefault(
+  { startKeys }: UsedConfigSource,
+  { watch }: Pick<RestartRules, "watch">,
+): boolean {
+  return watch === "commits" && startKeys?.length !== 0;
 }
 
 /**
@@ -80,5 +106,12 @@ export function findOperatorSources(
     objectKey,
   )
     .slice(0, SOURCES_MAX)
-    .map(({ kind, name }) => ({ kind, name, isOptional: false, isLabelOnly: true }));
+    .map(({ kind, name }) => ({
+      kind,
+      name,
+      isOptional: false,
+      readKeys: undefined,
+      startKeys: [],
+      isLabelOnly: true,
+    }));
 }

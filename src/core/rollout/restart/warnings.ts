@@ -56,7 +56,7 @@ export function warnOfLostSources(lost: readonly LostSource[], agent: string): r
 
 /** The warning for workloads that reference more sources than can be watched individually. */
 export function explainWatchLimit(unwatchedCount: number): string {
-  return `workloads with ${CONTROL_KEYS.restart}: "on" reference too many Secrets and ConfigMaps to watch individually: changes to ${unwatchedCount} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
+  return `the workloads reference too many Secrets and ConfigMaps to watch individually: changes to ${unwatchedCount} of them do not restart pods; label those ${CONTROL_KEYS.watchedBy}, or set secrets.watch: all`;
 }
 
 /**

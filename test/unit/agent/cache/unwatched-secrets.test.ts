@@ -14,7 +14,7 @@ const DENIAL = 'cannot get resource "secrets" in API group "" in the namespace "
 
 /** A stack with the ConfigMap `notes`, and a workload that uses the unwatched Secret `cache`. */
 async function openStack(mode: string): Promise<FakeRestartStack> {
-  const stack = await openRestartStack(undefined, []);
+  const stack = await openRestartStack(["secrets: { window: 0s, watch: labelled }"], []);
   stack.putSecret("cache", VALUE, {});
   const data = { a: "1", b: "1" };
   await stack.commit(consumer("web", "cache"), configMapManifest("notes", data));

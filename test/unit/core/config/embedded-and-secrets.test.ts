@@ -35,7 +35,7 @@ test("the restart settings can be configured", () => {
 });
 
 test.each([
-  ["watch: some", "secrets.watch has an unsupported value -> labelled, all, off"],
+  ["watch: some", "secrets.watch has an unsupported value -> commits, labelled, all, off"],
   ["window: soon", "secrets.window is not a valid duration"],
   ["rollAtOnce: 0", "secrets.rollAtOnce"],
   ["budget: 0", "secrets.budget"],

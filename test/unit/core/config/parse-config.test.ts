@@ -52,13 +52,13 @@ stacks:
     ignore: []
     fights: { budget: 5, window: 10m, onBudget: slow }
     skipLabels: []
-    secrets: { watch: labelled, window: 5s, imagePullSecrets: false, rollAtOnce: 3, budget: 10, duringRollout: restart }
+    secrets: { watch: commits, window: 5s, imagePullSecrets: false, rollAtOnce: 3, budget: 10, duringRollout: restart }
     reports:
       { path: drift-reports, branch: "lockstep/{cluster}/{stack}", every: 5m, offer: 168h, people: ["kubectl*"] }
 `;
 
 const DEFAULT_RESTART_SETTINGS = {
-  watch: "labelled",
+  watch: "commits",
   windowMs: 5_000,
   rollAtOnce: 3,
   budget: 10,

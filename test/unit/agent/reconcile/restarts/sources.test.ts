@@ -264,7 +264,8 @@ describe("a Secret that cannot be read", () => {
   });
 
   test("an optional Secret is reported, and not requested on every pass", async () => {
-    const stack = await openRestartStack(undefined, []);
+    // By default it has a watch of its own, and needs no read.
+    const stack = await openRestartStack(["secrets: { window: 0s, watch: labelled }"], []);
     forbidReads(stack, "late");
     await stack.commit(consumerWithOptionalSecret());
     const readCount = countReads(stack, "late");

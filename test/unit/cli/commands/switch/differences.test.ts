@@ -29,6 +29,11 @@ const CLAIM = {
 };
 const GIT = { kind: "GitRepository", name: "flux-system", namespace: "flux-system" };
 const WEB = podOwner("Deployment", "web");
+const READS_WEB = { name: "main", image: "web:1", envFrom: [{ configMapRef: { name: "web" } }] };
+const READER = {
+  ...WEB,
+  spec: { ...WEB.spec, template: { ...WEB.spec.template, spec: { containers: [READS_WEB] } } },
+};
 const KEEL = podOwner("Deployment", "web", { labels: { "keel.sh/policy": "minor" } });
 
 function annotated(key: string, value: string): JsonObject {
@@ -229,6 +234,16 @@ const WITH_KEY: readonly KeyCase[] = [
     },
   },
   {
+    code: "CommitsRestartPods",
+    app: { kind: "Kustomization", objects: [configMap("web"), READER] },
+    async behavesAsBefore(agent, app) {
+      await agent.push(filesOf({ ...app, objects: [configMap("web", {}, { x: "new" }), READER] }));
+      await agent.clock.advance(10_000);
+      const live = agent.cluster.objects.get(keyFrom("Deployment.apps/shop/web"));
+      return objectAt(live, "spec", "template", "metadata", "annotations") === undefined;
+    },
+  },
+  {
     code: "IgnoredObjectsCreated",
     app: { kind: "Kustomization", objects: [configMap("web", { annotations: IGNORED })] },
     inGit: (key) => ({
@@ -275,6 +290,18 @@ describe.each(WITH_KEY)("$code in a $app.kind", (each) => {
     expect(stacks.some((name) => name.includes("web"))).toBe(staysListed);
     expect(await behavesAsBefore(agent, app)).toBe(true);
   });
+});
+
+test.each([
+  ["1", []],
+  ["old", ["Deployment.apps/shop/web"]],
+])("if the live setting is %s, the preview of a switch restarts %j", async (x, ids) => {
+  const live = [configMap("web", {}, { x }), READER].map((each) =>
+    applyObject(undefined, each, "kustomize-controller"),
+  );
+  const app: App = { kind: "Kustomization", objects: [configMap("web"), READER] };
+  const { effects } = await (await runApps([app], { mode: "observe" }, live)).preview();
+  expect(effects.restarts.map(({ id }) => id)).toEqual(ids);
 });
 
 test("with the key for added fields, a field that leaves Git still goes", async () => {

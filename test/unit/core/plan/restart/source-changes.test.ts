@@ -283,7 +283,7 @@ describe("a commit that changes a Secret, and whether it is watched", () => {
     ["the annotation and new data", [withMetadata(WEB, ON), secret("two")], true],
     ["only the label", [WEB, secret("one", WATCH_LABEL)], false],
     ["only the annotation", [withMetadata(WEB, ON), secret("one")], false],
-    ["only new data", [WEB, secret("two")], false],
+    ["only new data", [WEB, secret("two")], true],
   ])("adding %s", (_, git, expected) => {
     expect(isRestarted(git)).toBe(expected);
     expect(isRestarted(git, { isFreshlyRead: true })).toBe(expected);

@@ -37,6 +37,15 @@ test.each<readonly [string, Partial<StackStatus>, string]>([
   ["RollingOut", web("ApplyingChanges"), "progressing 1 pending in-progress incomplete"],
   ["ChangeObserved", web("Pending", "observe"), "observed 1 failure none incomplete"],
   ["Drifted", { drift: [driftStatus(WEB, { action: "failed" })] }, "failing 1 success none none"],
+  [
+    "RestartMissed",
+    {
+      objects: [
+        objectStatus(WEB, { conditions: [{ type: "RestartMissed", since: "", message: "" }] }),
+      ],
+    },
+    "failing 1 success none none",
+  ],
   ["Pruning", orphan("prune"), "progressing 1 pending in-progress pruning"],
   ["PruneHeld", orphan("hold"), "failing 1 pending none pruning"],
   ["RolledBack", { rollback: ROLLBACK }, "on-hold 1 success none rollback"],
