@@ -3,6 +3,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findCopiedSources } from "../../rollout/owned/primary.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
 import {
@@ -197,7 +198,9 @@ function stateOfObject(
   const { item, slot, usedSource } = consumer;
   const watched = { kind: "present", object, isLive, readKeys: usedSource.readKeys } as const;
   if (triggersRestarts(object, item, context)) return watched;
-  const isFollowed = isFollowedByDefault(usedSource, context.snapshot.rules.restarts);
+  const isFollowed =
+    isFollowedByDefault(usedSource, context.snapshot.rules.restarts) &&
+    !isRolledOutByOperator(object, item, context);
   const followed = { ...watched, readKeys: usedSource.startKeys };
   const committed = isFollowed ? findCommitted(followed, isLive, context) : undefined;
   if (committed !== undefined) return { ...followed, committed };
@@ -209,6 +212,17 @@ function stateOfObject(
   const isEnded = labelOf(object, CONTROL_KEYS.watchedBy) === WATCH_OFF;
   if (hadLabel && !isEnded) return { ...watched, hasLostLabel: true };
   return isFollowed && !isEnded ? { ...followed, isOnlyReported: true } : { kind: "unwatched" };
+}
+
+/** Flagger analyses a change of the source itself, and then gives a copy of it to the pods that serve. */
+function isRolledOutByOperator(
+  object: JsonObject,
+  { key }: ObjectState,
+  { snapshot }: PlanContext,
+): boolean {
+  const { servedBy } = snapshot.rollouts.get(key) ?? {};
+  const copied = servedBy === undefined ? [] : findCopiedSources(servedBy);
+  return copied.some(({ original }) => objectKey(original) === objectKey(idOf(object)));
 }
 
 /**

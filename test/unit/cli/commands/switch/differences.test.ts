@@ -300,8 +300,8 @@ test.each([
     applyObject(undefined, each, "kustomize-controller"),
   );
   const app: App = { kind: "Kustomization", objects: [configMap("web"), READER] };
-  const { effects } = await (await runApps([app], { mode: "observe" }, live)).preview();
-  expect(effects.restarts.map(({ id }) => id)).toEqual(ids);
+  const { restarts } = await (await runApps([app], { mode: "observe" }, live)).preview();
+  expect(restarts.map(({ id }) => id)).toEqual(ids);
 });
 
 test("with the key for added fields, a field that leaves Git still goes", async () => {
