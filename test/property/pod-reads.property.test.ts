@@ -74,7 +74,8 @@ const SEEDS = Array.from({ length: numRuns }, (_, index) => firstSeed + index);
 
 test.each(SEEDS)("seed %i: in sync has no stale pod, and no restart is needless", async (seed) => {
   const random = seededRandom(seed);
-  const world = await World.open(random.pick(["Deployment", "StatefulSet", "DaemonSet"]));
+  const kind = random.pick(["Deployment", "StatefulSet", "DaemonSet"] as const);
+  const world = await World.open(kind, seed % 4 < 2 ? WATCH_LABEL : {});
   const log: string[] = [];
   // In a calm history the agent looks after each event, so the judge has few doubts.
   const isHurried = seed % 2 === 1;

@@ -1,5 +1,4 @@
 import { createHmac, hash, randomBytes, timingSafeEqual } from "node:crypto";
-import { memoize } from "../../core/model/base/memoize.ts";
 import { isJsonObject, type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import type { ReadKeys } from "../../core/rollout/restart/keys.ts";
 import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
@@ -36,14 +35,14 @@ const FINGERPRINT_BYTES = 4;
  */
 export const contentKeys: ContentKeysPort = {
   open(secret) {
-    const [newest, ...older] = readKeys(secret);
+    const [newest, ...older] = readValidKeys(secret);
     return newest === undefined ? undefined : new KeyRing(newest, older);
   },
   generate: () => ({ k1: randomBytes(KEY_BYTES).toString("base64") }),
 };
 
 /** The valid keys of the Secret, newest first: `k2` before `k1`. */
-function readKeys(secret: JsonObject): readonly Key[] {
+function readValidKeys(secret: JsonObject): readonly Key[] {
   return Object.entries(objectAt(secret, "data") ?? {})
     .flatMap(([name, value]): Key[] => {
       const [, number] = KEY_NAME.exec(name) ?? [];
@@ -67,7 +66,7 @@ class KeyRing implements ContentDigester {
   readonly #newestKey: Key;
   readonly #olderKeys: readonly Key[];
   /** Caches each object's digests under the newest key, by the keys that they cover. */
-  readonly #cachedDigests = memoize((_: JsonObject) => new Map<string | undefined, string>());
+  readonly #cachedDigests = new WeakMap<JsonObject, Map<string | undefined, string>>();
 
   constructor(newest: Key, older: readonly Key[]) {
     this.#newestKey = newest;
@@ -75,7 +74,8 @@ class KeyRing implements ContentDigester {
   }
 
   digest(object: JsonObject, readKeys?: ReadKeys): string {
-    return this.#cachedDigests(object).getOrInsertComputed(readKeys?.join(), () =>
+    const cached = this.#cachedDigests.getOrInsertComputed(object, () => new Map());
+    return cached.getOrInsertComputed(readKeys?.join(), () =>
       digestWithKey(this.#newestKey, object, readKeys),
     );
   }
@@ -83,8 +83,9 @@ class KeyRing implements ContentDigester {
   isSame(object: JsonObject, digest: string): boolean | undefined {
     const [keyId] = digest.split(".", 1);
     const readKeys = digest.split(":")[1]?.split(",");
-    if (keyId === this.#newestKey.id)
+    if (keyId === this.#newestKey.id) {
       return isEqualConstantTime(this.digest(object, readKeys), digest);
+    }
     const key = this.#olderKeys.find((each) => each.id === keyId);
     return key === undefined
       ? undefined

@@ -1,7 +1,7 @@
 import { formatTime } from "../../../src/core/model/base/time.ts";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { generationOf, idOf, uidOf } from "../../../src/core/model/object/live-object.ts";
-import { keyFrom } from "../plan/snapshot-builder.ts";
+import { digest, keyFrom } from "../plan/snapshot-builder.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 import { withStatus } from "./server-side-apply.ts";
 
@@ -12,6 +12,8 @@ interface Pod {
   readonly uid: string;
   readonly revision: string;
   readonly createdAtMs: number;
+  /** `name=value`, with the key `x` of the ConfigMap `settings` when it was created. */
+  readonly setting: string;
   /** When the present or next run starts. */
   startsAtMs: number;
   exits: number;
@@ -26,8 +28,10 @@ export function tagOf(live: JsonObject | undefined): string {
 
 /** The controller and kubelet of StatefulSets with one pod. A container is ready while it runs. */
 export class FakeNode {
-  /** For how long the containers of an image run, by `name:tag`. Others run for good. */
+  /** For how long the containers of an image run, by `name:tag` or `name=setting`. Others run for good. */
   readonly runsMs = new Map<string, number>();
+  /** The `setting` of each pod that was created, oldest first. */
+  readonly started: string[] = [];
   readonly #cluster: FakeCluster;
   readonly #pods = new Map<string, Pod>();
   #nowMs = 0;
@@ -66,10 +70,13 @@ export class FakeNode {
     for (const live of this.#cluster.objects.values()) {
       if (live["kind"] !== "StatefulSet") continue;
       const { name } = idOf(live);
-      const revision = `${name}-${tagOf(live)}`;
+      const annotations = objectAt(live, "spec", "template", "metadata", "annotations");
+      const restarts = annotations ? `-${digest(JSON.stringify(annotations)).slice(0, 8)}` : "";
+      const revision = `${name}-${tagOf(live)}${restarts}`;
       const known = this.#pods.get(name);
       const pod = known?.revision === revision ? known : this.#create(name, revision, START_MS);
-      const runMs = this.runsMs.get(`${name}:${tagOf(live)}`) ?? Infinity;
+      const runMs =
+        this.runsMs.get(`${name}:${tagOf(live)}`) ?? this.runsMs.get(pod.setting) ?? Infinity;
       if (nowMs >= pod.startsAtMs + runMs) this.crash(name);
       this.#write(live, pod);
     }
@@ -78,7 +85,10 @@ export class FakeNode {
   #create(name: string, revision: string, downMs: number): Pod {
     const createdAtMs = this.#nowMs;
     const uid = `${revision}-${createdAtMs}`;
-    const pod = { uid, revision, createdAtMs, startsAtMs: createdAtMs + downMs, exits: 0 };
+    const settings = this.#cluster.objects.get(keyFrom("ConfigMap/shop/settings"));
+    const setting = `${name}=${textAt(settings, "data", "x")}`;
+    this.started.push(setting);
+    const pod = { uid, revision, createdAtMs, setting, startsAtMs: createdAtMs + downMs, exits: 0 };
     this.#pods.set(name, pod);
     return pod;
   }

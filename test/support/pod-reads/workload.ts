@@ -83,8 +83,9 @@ export class Workload {
     return done.length < this.#replicas;
   }
 
-  restartByHand(): void {
-    const annotations = { "kubectl.kubernetes.io/restartedAt": timestamp(this.#world.nowMs()) };
+  /** @param key The annotation of the pod template that does it. */
+  restartByHand(key = "kubectl.kubernetes.io/restartedAt"): void {
+    const annotations = { [key]: timestamp(this.#world.nowMs()) };
     const patch = { spec: { template: { metadata: { annotations } } } };
     this.#world.cluster.put(editObject(this.live, "kubectl-rollout", patch));
   }

@@ -39,7 +39,10 @@ export class World {
   readonly #judge = new Judge();
   readonly #writtenAtMs = new Map<string, number>();
 
-  constructor(kind: WorkloadKind) {
+  readonly #gitLabels: JsonObject;
+
+  constructor(kind: WorkloadKind, gitLabels: JsonObject) {
+    this.#gitLabels = gitLabels;
     const ports = openFakeStack();
     const nowMs = ports.clock.now.bind(ports.clock);
     const cluster = new DatedCluster(() => nowMs() + this.sourceSkewMs);
@@ -71,8 +74,12 @@ export class World {
     return this.#stack.reconciler.state.current?.content.reads ?? "";
   }
 
-  static async open(kind: WorkloadKind = "Deployment"): Promise<World> {
-    const world = new World(kind);
+  /** @param gitLabels The labels of the ConfigMap. */
+  static async open(
+    kind: WorkloadKind = "Deployment",
+    gitLabels: JsonObject = WATCH_LABEL,
+  ): Promise<World> {
+    const world = new World(kind, gitLabels);
     world.createSecret("first");
     world.commit("git");
     await world.settle();
@@ -80,7 +87,7 @@ export class World {
   }
 
   /** Commits the ConfigMap with this value, and with `note` as an annotation. */
-  commit(value: string, note = "", labels: JsonObject = WATCH_LABEL): void {
+  commit(value: string, note = "", labels = this.#gitLabels): void {
     const metadata = { labels, annotations: { note } };
     this.#stack.source.commit({
       "settings.yaml": JSON.stringify(configMapManifest("settings", { value }, metadata)),

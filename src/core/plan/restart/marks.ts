@@ -287,10 +287,9 @@ function findBaselineMarks(inputs: RestartInputs, context: PlanContext): Restart
 }
 
 function findTrustedMarks({ item, liveMarks }: RestartInputs): RestartMarks | undefined {
-  const { history, lastApplied } = item;
-  if (lastApplied.kind === "known")
-    return chooseHistoryOrLiveMarks(history.recordedSources, liveMarks);
-  return lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
+  const { kind } = item.lastApplied;
+  if (kind === "known") return chooseHistoryOrLiveMarks(item.history.recordedSources, liveMarks);
+  return kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;
 }
 
 /**

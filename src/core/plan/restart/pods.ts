@@ -7,13 +7,13 @@ import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { isGenerationObserved } from "../../rollout/observed-generation.ts";
 import { findLivePods } from "../../rollout/pods/owned-pods.ts";
-import { isOtherContent } from "../../rollout/restart/content.ts";
+import { digestContent, isOtherContent } from "../../rollout/restart/content.ts";
 import type { ConfigSource } from "../../rollout/restart/decision.ts";
 import { hasBaseline, type RestartMarks } from "../../rollout/restart/marks.ts";
 import { listReaders, listReplacedPods, selectReadersOf } from "../../rollout/restart/readers.ts";
 import { type ReadsInputs, type SourceReads, updateReads } from "../../rollout/restart/reads.ts";
 import { hasWatchLabel } from "../../rollout/restart/rules.ts";
-import { configSourceId } from "../../rollout/restart/source-view.ts";
+import { type ContentDigester, configSourceId } from "../../rollout/restart/source-view.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -30,12 +30,7 @@ export function observeReads(
 ): { readonly source: ConfigSource; readonly reads: SourceReads | undefined } {
   const { digest, memos, rules, sources } = context.snapshot;
   const { slot, state } = source;
-  const anyMark = marks?.bySlot.get(slot);
-  const isOnlyReported = state.kind === "present" && state.isOnlyReported === true;
-  const mark = hasBaseline(anyMark) && !isOnlyReported ? anyMark : undefined;
-  const isTracked = mark !== undefined || isOnlyReported;
-  const keepsRecord = state.kind === "present" ? isTracked : state.kind !== "unwatched";
-  const before = keepsRecord ? item.history.sourceReads?.get(slot) : undefined;
+  const { mark, before, isTracked } = recall(source, item, marks);
   const workload = observeWorkload(item, before !== undefined, context);
   const isVisible = state.kind === "present" || (state.kind === "absent" && source.isOptional);
   if (!isVisible || !workload || !sources?.keys) return { source, reads: before };
@@ -49,9 +44,10 @@ export function observeReads(
   const inputs = { mark, readers, isMakingPods, keys: sources.keys, manager, digest };
   const reads = updateReads(before, { ...inputs, ...describeSource(source, manager) });
   if (!isTracked || workload.isScaledToZero) return { source, reads };
-  const isDoomed = !isOnlyReported && isContentReverted(source, item, context);
+  const isReverted = mark !== undefined && isContentReverted(source, item, context);
+  const wanted = isReverted ? digestCommitted(source, sources.keys) : reads.content;
   const stalePods = readers
-    .filter(({ id }) => isDoomed || reads.readers.get(id) !== reads.content)
+    .filter(({ id }) => reads.readers.get(id) !== wanted)
     .map(({ pod }) => pod);
   // The value of the other pods may return, as when a bad Secret is reverted. They then keep running.
   const carried = stalePods.map((pod) => annotationOf(pod, `${CONTROL_PREFIXES.content}${slot}`));
@@ -62,7 +58,23 @@ export function observeReads(
     (pod, index) =>
       !(wasRestarted && carried[index] !== mark.content) && !workload.leavingPods.has(pod),
   );
-  return { source: { ...source, hasStalePods, carried }, reads };
+  return { source: { ...source, hasStalePods, carried, isReverted }, reads };
+}
+
+/** The baseline and the record that count. A source that is only reported has a record, but no baseline. */
+function recall(
+  { slot, state }: ConfigSource,
+  { history }: ObjectState,
+  marks: RestartMarks | undefined,
+): Pick<ReadsInputs, "mark"> & { before: SourceReads | undefined; isTracked: boolean } {
+  const record = history.sourceReads?.get(slot);
+  if (state.kind === "present" && state.isOnlyReported) {
+    return { mark: undefined, before: record, isTracked: true };
+  }
+  const mark = marks?.bySlot.get(slot);
+  if (hasBaseline(mark)) return { mark, before: record, isTracked: true };
+  const isUnseen = state.kind === "unknown" || state.kind === "absent";
+  return { mark: undefined, before: isUnseen ? record : undefined, isTracked: false };
 }
 
 interface ObservedWorkload extends Pick<ReadsInputs, "isMakingPods"> {
@@ -105,6 +117,12 @@ function describeSource(
   // A label from Git is restored if it is lost, so it goes only on purpose.
   const isByHand = hasWatchLabel(object, manager) && !isOwnPath(object, LABEL_PATH, manager);
   return { source: state, isLabelled: hasLostLabel || isByHand };
+}
+
+/** `undefined` for a source that is opted in, whose content after a revert is not known. */
+function digestCommitted({ state }: ConfigSource, keys: ContentDigester): string | undefined {
+  if (state.kind !== "present" || state.committed === undefined) return undefined;
+  return digestContent({ ...state, object: state.committed }, keys);
 }
 
 /** Whether this pass reverts the source's data. Having the present content then does not help a pod. */

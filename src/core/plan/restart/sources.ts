@@ -195,7 +195,7 @@ function stateOfObject(
   context: PlanContext,
   isLive = true,
 ): ConfigSourceState {
-  const { item, slot, usedSource } = consumer;
+  const { item, usedSource } = consumer;
   const watched = { kind: "present", object, isLive, readKeys: usedSource.readKeys } as const;
   if (triggersRestarts(object, item, context)) return watched;
   const isFollowed =
@@ -204,14 +204,18 @@ function stateOfObject(
   const followed = { ...watched, readKeys: usedSource.startKeys };
   const committed = isFollowed ? findCommitted(followed, isLive, context) : undefined;
   if (committed !== undefined) return { ...followed, committed };
-  // A watch that the configuration or the workload's annotation ends needs no warning. Without a record,
-  // the uid label tells a source that was opted in from one that was followed by default.
-  const hadLabel =
-    consumer.wasWatched &&
-    (item.history.sourceReads?.get(slot)?.isLabelled ?? (consumer.marks?.uids.size ?? 0) > 0);
-  const isEnded = labelOf(object, CONTROL_KEYS.watchedBy) === WATCH_OFF;
-  if (hadLabel && !isEnded) return { ...watched, hasLostLabel: true };
-  return isFollowed && !isEnded ? { ...followed, isOnlyReported: true } : { kind: "unwatched" };
+  if (labelOf(object, CONTROL_KEYS.watchedBy) === WATCH_OFF) return { kind: "unwatched" };
+  if (hadLabel(consumer)) return { ...watched, hasLostLabel: true };
+  return isFollowed ? { ...followed, isOnlyReported: true } : { kind: "unwatched" };
+}
+
+/**
+ * A watch that the configuration or the workload's annotation ends needs no warning. Without a record, a uid
+ * label tells a source that was opted in from one that was followed by default.
+ */
+function hadLabel(use: SourceUse): boolean {
+  const { isLabelled } = use.item.history.sourceReads?.get(use.slot) ?? {};
+  return use.wasWatched && (isLabelled ?? (use.marks?.uids.size ?? 0) > 0);
 }
 
 /** Flagger analyses a change of the source itself, and then gives a copy of it to the pods that serve. */

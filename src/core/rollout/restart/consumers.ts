@@ -87,8 +87,9 @@ function effectOn(
   }
   const reason = findNoRestartReason(manifest, podReferences, inputs);
   if (reason !== undefined) return noEffect(reason);
-  if (isWatched(manifest, inputs))
+  if (isWatched(manifest, inputs)) {
     return { effect: "restart", why: explainRestart(manifest, inputs) };
+  }
   const isFollowed = findConfigSources(manifest.body, templatePath, inputs.restarts).some(
     (source) =>
       podReferences.some(({ kind, name }) => kind === source.kind && name === source.name) &&

@@ -45,6 +45,8 @@ export interface ConfigSource {
   readonly state: ConfigSourceState;
   /** Whether a pod that stays may have read another content. `undefined` if the pods are not known. */
   readonly hasStalePods?: boolean;
+  /** This pass reverts an edit of its data. */
+  readonly isReverted?: boolean;
   /** The values of its template annotation that stale pods have. */
   readonly carried?: readonly (string | undefined)[];
 }
@@ -91,37 +93,12 @@ export interface MarkInputs {
  * key is unknown, a new baseline is recorded.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
-  const { liveMarks, keys } = inputs;
+  const decided = sources.map((source) => ({ source, ...decideSource(source, inputs) }));
   const kept = new Map<string, RestartMark>();
   const restarted = new Map<string, RestartMark>();
-  const missed: ConfigSource[] = [];
-  let isFromCommit = false;
-  for (const source of sources) {
-    const { slot, state } = source;
-    const mark = liveMarks?.bySlot.get(slot);
-    if (state.kind !== "present" || keys === undefined) {
-      setOrDelete(kept, slot, decideWithoutDigest(source, mark));
-      continue;
-    }
-    const change = hasBaseline(mark) ? findChange(source, state, mark, keys) : undefined;
-    const digest = digestContent({ ...state, object: state.committed ?? state.object }, keys);
-    const seen = { baseline: digest, ...(state.hasLostLabel && { isUnlabelled: true as const }) };
-    if (state.isOnlyReported) {
-      setOrDelete(kept, slot, mark && withoutBaseline(mark));
-      if (source.hasStalePods === true) missed.push(source);
-    } else if (state.hasLostLabel && mark?.isUnlabelled) {
-      kept.set(slot, mark);
-      if (change !== undefined) missed.push(source);
-    } else if (mark !== undefined && change !== undefined) {
-      // The label may be back, which must count even if it goes again before the restart.
-      kept.set(slot, { baseline: mark.baseline, content: mark.content });
-      restarted.set(slot, { ...seen, content: chooseTemplateValue(digest, mark, source.carried) });
-      isFromCommit ||= change === "commit";
-    } else {
-      // Unless a source is opted in, the pod template stays as Git has it until the first restart.
-      const isNew = liveMarks === undefined && isOptedIn(state);
-      kept.set(slot, { ...seen, content: isNew ? digest : mark?.content });
-    }
+  for (const { source, ...marks } of decided) {
+    setOrDelete(kept, source.slot, marks.kept);
+    setOrDelete(restarted, source.slot, marks.restarted);
   }
   for (const [slot, mark] of findLeftoverMarks(sources, inputs)) {
     setOrDelete(kept, slot, withoutBaseline(mark));
@@ -131,8 +108,54 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
     ifNotRestarted: { bySlot: kept, uids },
     ifRestarted: { bySlot: new Map([...kept, ...restarted]), uids },
     changed: sources.filter(({ slot }) => restarted.has(slot)),
-    isFromCommit,
-    missed,
+    isFromCommit: decided.some(({ isFromCommit }) => isFromCommit),
+    missed: decided.flatMap(({ isMissed, source }) => (isMissed ? source : [])),
+  };
+}
+
+interface SourceDecision {
+  readonly kept: RestartMark | undefined;
+  /** Set if the source needs a restart. */
+  readonly restarted?: RestartMark;
+  readonly isFromCommit?: boolean;
+  readonly isMissed?: boolean;
+}
+
+function decideSource(source: ConfigSource, { keys, liveMarks }: MarkInputs): SourceDecision {
+  const { slot, state } = source;
+  const mark = liveMarks?.bySlot.get(slot);
+  if (state.kind !== "present" || keys === undefined) {
+    return { kept: decideWithoutDigest(source, mark) };
+  }
+  if (state.isOnlyReported) {
+    return { kept: mark && withoutBaseline(mark), isMissed: source.hasStalePods === true };
+  }
+  const digest = digestContent({ ...state, object: state.committed ?? state.object }, keys);
+  const seen = { baseline: digest, ...(state.hasLostLabel && { isUnlabelled: true as const }) };
+  // Unless a source is opted in, the pod template stays as Git has it until the first restart.
+  if (liveMarks === undefined) {
+    return { kept: { ...seen, content: isOptedIn(state) ? digest : undefined } };
+  }
+  if (mark === undefined) return { kept: { ...seen, content: undefined } };
+  return decideMarked(source, { state, mark, seen }, keys);
+}
+
+function decideMarked(
+  source: ConfigSource,
+  known: { state: PresentSource; mark: RestartMark; seen: Omit<RestartMark, "content"> },
+  keys: ContentDigester,
+): SourceDecision {
+  const { state, mark, seen } = known;
+  const change = hasBaseline(mark) ? findChange(source, state, mark, keys) : undefined;
+  if (state.hasLostLabel && mark.isUnlabelled) {
+    return { kept: mark, isMissed: change !== undefined };
+  }
+  if (change === undefined) return { kept: { ...seen, content: mark.content } };
+  return {
+    // The label may be back, which must count even if it goes again before the restart.
+    kept: { baseline: mark.baseline, content: mark.content },
+    restarted: { ...seen, content: chooseTemplateValue(seen.baseline, mark, source.carried) },
+    isFromCommit: change === "commit",
   };
 }
 
@@ -174,13 +197,13 @@ function isOptedIn({ committed, isOnlyReported }: PresentSource): boolean {
 
 /** Why the pods need a restart, if they do. By default, none restarts onto a value that is not from Git. */
 function findChange(
-  { hasStalePods }: ConfigSource,
+  { hasStalePods, isReverted }: ConfigSource,
   state: PresentSource,
   { baseline }: RestartMark,
   keys: ContentDigester,
 ): "commit" | "other" | undefined {
   if (!(hasStalePods ?? isOtherContent(state, baseline, keys))) return undefined;
-  if (state.committed === undefined) return "other";
+  if (state.committed === undefined || isReverted === true) return "other";
   const inGit = { ...state, object: state.committed };
   if (isOtherContent(inGit, baseline, keys)) return "commit";
   return digestContent(inGit, keys) === digestContent(state, keys) ? "other" : undefined;

@@ -84,7 +84,9 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
   }
   const last = { ...before, content: normalize(before.content) };
   const wasRestarted = last.template !== now.template;
-  const provenFromMs = findProvenTime(last, now, inputs);
+  const provenFromMs = source?.isOnlyReported
+    ? findChangeTime(last, now)
+    : findProvenTime(last, now, inputs);
   function readBy({ id, earliestMs, hasRestarter }: Reader): string {
     const known = last.readers.get(id);
     if (known !== undefined) return normalize(known);
@@ -101,14 +103,20 @@ export function updateReads(before: SourceReads | undefined, inputs: ReadsInputs
   return { ...now, isLabelled, sinceMs: wasRestarted ? 0 : sinceMs, readers };
 }
 
+/** The status names a pod only if it is known to be older than a change. */
+function findChangeTime(
+  last: SourceReads,
+  now: Pick<SourceReads, "content" | "writtenMs">,
+): number {
+  return last.content === now.content ? 0 : now.writtenMs;
+}
+
 /** The time from which a reader that is new since the last look has surely read the present content. */
 function findProvenTime(
   last: SourceReads,
   now: SourceVersion & Pick<SourceReads, "content" | "template">,
   { source, manager }: ReadsInputs,
 ): number {
-  // The status names a pod only if it is known to be older than a change.
-  if (source?.isOnlyReported) return last.content === now.content ? 0 : now.writtenMs;
   // The pods of a restart are newer than what caused it, whatever the clocks say. So none loops.
   const sinceMs = last.template === now.template ? last.sinceMs : 0;
   if (last.version === now.version) return sinceMs;
@@ -122,7 +130,7 @@ function findProvenTime(
     return isSame && last.metadata !== now.metadata ? sinceMs : Infinity;
   }
   // Lockstep writes only over a version that it has looked at.
-  const isOwnWrite = readManagerEntries(source?.object ?? {})
+  const isOwnWrite = readManagerEntries(source ? source.object : {})
     .entries.filter(ownsData)
     .every((each) => each.manager === manager || timeOf(each.time) <= last.writtenMs);
   return isWatchedThrough && isOwnWrite ? sinceMs : now.writtenMs + SECOND_MS;

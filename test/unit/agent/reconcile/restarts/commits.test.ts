@@ -138,14 +138,14 @@ describe("a first sync of a running workload", () => {
   });
 });
 
-describe("a workload that an earlier release applied without marks", () => {
-  async function upgrade(): Promise<FakeRestartStack> {
-    const stack = await open(ENV_FROM, ["secrets: { watch: labelled }"]);
-    await stack.commit(app({ a: "missed" }), web());
-    await stack.restartAgent(["secrets: { window: 0s }"]);
-    return stack;
-  }
+async function upgrade(): Promise<FakeRestartStack> {
+  const stack = await open(ENV_FROM, ["secrets: { watch: labelled }"]);
+  await stack.commit(app({ a: "missed" }), web());
+  await stack.restartAgent(["secrets: { window: 0s }"]);
+  return stack;
+}
 
+describe("a workload that an earlier release applied without marks", () => {
   test("is not written", async () => {
     const stack = await upgrade();
     const before = stack.live(WEB);

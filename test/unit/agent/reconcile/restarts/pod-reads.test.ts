@@ -111,6 +111,38 @@ describe("a restart follows what the pods read", () => {
   });
 });
 
+describe("a ConfigMap in Git without a label", () => {
+  test.each([
+    [0, []],
+    [1, ["crash"]],
+  ] as const)("%i restarts when an edit is reverted after %j", async (restarts, steps) => {
+    const world = await World.open("Deployment", {});
+    for (const step of ["suspend", "edit", ...steps, "resume"] as const) {
+      await STEPS[step](world);
+      await world.pass();
+      await world.wait(5_000);
+    }
+    await world.settle();
+    expect(world.faults).toEqual([]);
+    expect(world.restarts).toBe(restarts);
+  });
+
+  test("Reloader's restart is not repeated, although it is slow and began within the second", async () => {
+    const world = await World.open("Deployment", {});
+    world.workload.scaleUp();
+    await world.settle();
+    world.commit("next");
+    await world.pass();
+    world.workload.restartByHand("reloader.stakater.com/last-reloaded-from");
+    for (let count = 0; count < 3; count += 1) world.workload.step();
+    await world.pass();
+    await world.wait(10_000);
+    await world.settle();
+    expect(world.faults).toEqual([]);
+    expect(world.restarts).toBe(0);
+  });
+});
+
 describe("a watch that ends is reported", () => {
   const label = Object.keys(WATCH_LABEL)[0] ?? "";
 
