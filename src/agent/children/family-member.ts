@@ -5,6 +5,7 @@ import { parseHookState } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import type { JobResult } from "../../core/model/object/job-result.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { isPlainJob } from "../../core/plan/desired/job-result.ts";
@@ -17,6 +18,7 @@ import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { findUnconfirmedCommit } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { DeleteHooks } from "./delete-hooks.ts";
 import type { PruneTotals } from "./prune-totals.ts";
@@ -76,21 +78,39 @@ export class FamilyMember {
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
   }
 
+  /** An id for each confirmation that stands at the stack or an ancestor, as a command or a trailer. */
+  listConfirmations(): readonly string[] {
+    const { lookup, setup, stack } = this.#deps;
+    const { lineage = [] } = setup.config.parent ?? {};
+    const { active, target } = stack.source;
+    const commands = [stack, ...lineage.flatMap((name) => lookup.running(name) ?? [])].flatMap(
+      ({ state }) => {
+        const { confirmedAt = "", confirmedPrune = "" } = state.current?.content ?? {};
+        return confirmedPrune === "" ? [] : `${shortCommit(confirmedPrune)} ${confirmedAt}`;
+      },
+    );
+    if (active === undefined || target.isRollback) return commands;
+    const names = [...lineage, setup.config.name];
+    const hasTrailer = names.some((name) => confirmsPrune(active.message, name));
+    return hasTrailer ? [...commands, shortCommit(active.desired.revision)] : commands;
+  }
+
   restore(status: StackStatus | undefined): void {
-    this.#unconfirmedAt = status?.orphans.find(({ confirm }) => confirm !== undefined)?.confirm;
+    this.#unconfirmedAt = status && findUnconfirmedCommit(status);
   }
 
   /**
    * Looks for a confirmation at an earlier commit, if the plan may need one.
    * @returns whether the plan is outdated. @throws {ClusterError}
    */
-  async readEarlierConfirmations({ orphans, revision }: Plan): Promise<boolean> {
+  async readEarlierConfirmations({ active, orphans, revision }: Plan): Promise<boolean> {
     const { lookup, setup, stack } = this.#deps;
     const { desired, loader, target } = stack.source;
     const { name, parent } = setup.config;
     const mayAwaitHooks =
       parent?.isRemoved === true && orphans.some(({ action }) => action !== "prune");
-    const isNeeded = mayAwaitHooks || orphans.some(({ confirm }) => confirm !== undefined);
+    const isNeeded =
+      mayAwaitHooks || findUnconfirmedCommit({ objects: active, orphans }) !== undefined;
     if (!isNeeded || target.isRollback || desired?.revision !== revision) return false;
     const names = [...(parent?.lineage ?? []), name];
     const commands = names.flatMap((each) => {

@@ -110,7 +110,12 @@ function isBystander(name: string, removed: StackConfig, lookup: StackLookup): b
 
 function isMoveOfOther({ objects }: StackStatus, { name }: StackConfig): boolean {
   return objects.some(({ blockers }) =>
-    blockers.some(({ reason, to }) => reason === "ProbableMove" && to !== HELD_STACK_PREFIX + name),
+    blockers.some(
+      ({ reason, to }) =>
+        reason === "ProbableMove" &&
+        to.startsWith(HELD_STACK_PREFIX) &&
+        to !== HELD_STACK_PREFIX + name,
+    ),
   );
 }
 

@@ -1,3 +1,4 @@
+import { findUnconfirmedCommit } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { childStateOf } from "../../core/report/status/children.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -9,12 +10,10 @@ const PARENT_LAG_MS = 15_000;
 const READS_MAX = 200;
 
 /** Whether the status asks for the prune confirmation that the user has just given. */
-export function asksForConfirmation(
-  { source, state }: Reconciler,
-  { orphans }: StackStatus,
-): boolean {
+export function asksForConfirmation({ source, state }: Reconciler, status: StackStatus): boolean {
   const commits = [state.current?.content.confirmedPrune || source.tip, source.tip];
-  return orphans.some(({ confirm }) => confirm !== undefined && commits.includes(confirm));
+  const commit = findUnconfirmedCommit(status);
+  return commit !== undefined && commits.includes(commit);
 }
 
 /**

@@ -101,7 +101,8 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
     confirmableCommits.find((each) => each?.startsWith(revision)) ??
     (await findUnchangedSince(stack, revision));
   if (confirmedPrune === undefined) return false;
-  await stack.state.request(() => ({ confirmedPrune }));
+  const confirmedAt = new Date(stack.setup.ports.clock.now()).toISOString();
+  await stack.state.request(() => ({ confirmedPrune, confirmedAt }));
   return true;
 }
 

@@ -1,4 +1,5 @@
 import { intern } from "../../core/model/base/text.ts";
+import { recordData } from "../../core/plan/data/uses.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
   isSameStoredState,
@@ -151,6 +152,7 @@ export class Recorder {
       ...(await this.#computeInventory(pass, content)),
       endedJobs: history.endedJobs,
       undoneJobs: history.undoneJobs,
+      volumes: recordData(pass.plan, pass.snapshot),
       confirmedOrphans: listConfirmedOrphans(pass.plan, pass.snapshot),
     };
     const fights = pass && history.fightsToStore;

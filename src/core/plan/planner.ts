@@ -11,6 +11,7 @@ import {
 import { planExpiredJobDeletes, withJobExpiry } from "./cleanup/expired-jobs.ts";
 import { planStuckPodDeletes } from "./cleanup/stuck-pods.ts";
 import { type PlanContext, requestQueries, selectOrphan } from "./context/plan-context.ts";
+import { selectDataUse } from "./data/uses.ts";
 import { decidePrune } from "./decisions/prune.ts";
 import { type Deadlocks, findDeadlocks } from "./gates/deadlocks.ts";
 import { findGraphWarnings } from "./gates/graph-warnings.ts";
@@ -94,6 +95,7 @@ function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Qu
     hookState: keepsHookState
       ? undefined
       : withPauseRecord(state.hookState, pause, decisions.active),
+    dataUses: context.select(selectDataUse),
     externalTargets: [...context.externalTargets.values()],
     lostSourceRefs: lostSources.map(({ id }) => ({ id, apiVersion: "v1" })),
     warnings: [

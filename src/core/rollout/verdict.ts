@@ -47,6 +47,8 @@ export interface Blocker extends ObservedFacts {
   readonly have: string;
   /** An explanation of why Lockstep does not change the target itself. */
   readonly note?: string;
+  /** The commit whose confirmation ends the hold. `note` then has the command. */
+  readonly confirm?: string;
 }
 
 /** The fields of a blocker that state its requirement. `undefined` stands for any known version. */

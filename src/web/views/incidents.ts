@@ -89,7 +89,7 @@ export function renderIncidents(
 }
 
 const CONFIRMATIONS = {
-  prune: "To delete the objects, confirm the prune",
+  prune: "To accept the loss, confirm the prune",
   reset: "To deploy the older commit, confirm the reset",
 } as const;
 

@@ -170,6 +170,53 @@ describeReal("the steps of the guide to backups, under generated roles", () => {
     expect((await agent.run("restore shop.json")).stdout).toMatch(/^0 objects restored/);
   }, 300_000);
 
+  test.concurrent("a database whose namespace is deleted waits for its volume", async (context) => {
+    const agent = await openInstalledAgent({});
+    context.onTestFinished(async () => agent.close());
+    const { namespace } = agent.workspace;
+    const storage = { accessModes: ["ReadWriteOnce"], storageClassName: namespace };
+    await admin().create({
+      apiVersion: "v1",
+      kind: "PersistentVolume",
+      metadata: { name: namespace },
+      spec: {
+        ...storage,
+        capacity: { storage: "1Gi" },
+        hostPath: { path: "/data" },
+        persistentVolumeReclaimPolicy: "Retain",
+      },
+    });
+    const { spec, ...db } = JSON.parse(workload("db", "1.0.0"));
+    const claim = { ...storage, resources: { requests: { storage: "1Gi" } } };
+    const volumeClaimTemplates = [{ metadata: { name: "data" }, spec: claim }];
+    const manifest = { ...db, kind: "StatefulSet", spec: { ...spec, volumeClaimTemplates } };
+    const tip = await agent.workspace.commit({ "db.yaml": JSON.stringify(manifest) });
+    await agent.install();
+    await agent.restart();
+    await agent.waitUntilInSync(tip);
+
+    await kubectl(["delete", "namespace", namespace]);
+    await agent.install();
+    await agent.restart();
+    await agent.until("it is held", async () =>
+      JSON.stringify(await agent.statusOf()).includes("DataLost"),
+    );
+    const { code, stdout } = await agent.run("status");
+    console.log(stdout);
+    expect(code).toBe(1);
+    expect(await agent.kubectl("get", "statefulsets,pvc", "-o=name")).toBe("");
+
+    const [, volume = "", patch = ""] =
+      /kubectl patch pv (\S+) -p '(.*?)'/.exec(stdout.replaceAll(/\s+/g, " ")) ?? [];
+    await kubectl(["patch", "pv", volume, "-p", patch]);
+    // Generated roles do not show the reservation to the agent.
+    await agent.run(`sync --confirm-prune ${tip}`);
+    await agent.waitUntilInSync(tip);
+    expect(await agent.kubectl("get", "pvc/data-db-0", "-o=jsonpath={.spec.volumeName}")).toBe(
+      namespace,
+    );
+  }, 300_000);
+
   test.concurrent("restore a copy, which the stack names and leaves alone", async (context) => {
     const agent = await upgradeAfterBackup(context);
     const { namespace, agentNamespace } = agent.workspace;

@@ -66,9 +66,8 @@ export async function printInstall(
     userPolicy,
   };
   async function print(rules: Installation["rules"]): Promise<readonly JsonObject[]> {
-    const draft = { ...settings, rules };
-    const absent = await findMissingNamespaces(namespacesOf(rules), draft, inspector.cluster);
-    return objectsOf(draft, absent.ok ? absent.value : []);
+    const absent = await findMissingNamespaces(namespacesOf(rules), inspector.cluster);
+    return objectsOf({ ...settings, rules }, absent);
   }
   const request = { refs: command.refs, revokesClusterRights: wasClusterWide, print };
   const roles =
@@ -77,13 +76,8 @@ export async function printInstall(
       : await deriveRoles(request, config, commandContext);
   if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
   const installation: Installation = { ...settings, rules: roles.value.rules };
-  const missing = await findMissingNamespaces(
-    roles.value.namespaces,
-    installation,
-    inspector.cluster,
-  );
-  if (!missing.ok) return showValidationErrors(command, missing.problems, commandContext);
-  commandContext.stdout(render(command, installation, missing.value));
+  const missing = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
+  commandContext.stdout(render(command, installation, missing));
   const { context } = await inspector.findServerAndContext();
   const notes = [
     ...(context === undefined
@@ -100,7 +94,7 @@ export async function printInstall(
         ]),
     ...roles.value.notes,
     ...(command.format === "helm-values"
-      ? missing.value.map(
+      ? missing.map(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),

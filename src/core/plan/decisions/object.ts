@@ -252,8 +252,8 @@ function decideWriteAfterHooks(attempt: WriteAttempt, context: PlanContext): Dec
 }
 
 function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
-  const { item, write, before } = attempt;
-  const subject = { item, write, earlierError: before.error, context };
+  const { item, write, drift, before } = attempt;
+  const subject = { item, write, drift, earlierError: before.error, context };
   const { holds, untilMs } = runRules(WRITE_RULES, subject);
   const [hold] = holds;
   if (hold === undefined) return checkGatesAndPreflight(attempt, context);

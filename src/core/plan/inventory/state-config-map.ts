@@ -42,6 +42,8 @@ export interface StoredState {
    * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
    */
   readonly confirmedPrune: string;
+  /** When `confirmedPrune` was last given, which tells a second confirmation of one commit from the first. */
+  readonly confirmedAt?: string | undefined;
   /** The last `confirmedPrune` that a later revision replaced. It covers the stacks that are unchanged since. */
   readonly earlierConfirmedPrune?: string | undefined;
   /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
@@ -112,6 +114,8 @@ export interface StoredState {
    * the stack has left in the cluster.
    */
   readonly keptSecrets?: readonly string[] | undefined;
+  /** The claims and volumes that the stack's objects have had (`parseDataRecord`). */
+  readonly volumes?: string | undefined;
   /** Kinds and namespaces that stay in `scope`, because their list is incomplete (`findUnlisted`). */
   readonly unlisted?: readonly string[] | undefined;
   /** Set while the state is older than the live objects: a commit of theirs that it did not know, or `unknown`. */
@@ -201,6 +205,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
     // A damaged permission permits nothing.
     confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
+    confirmedAt: { ...optionalText("confirmedAt"), damage: "tolerated" },
     earlierConfirmedPrune: { ...optionalText("earlierConfirmedPrune"), damage: "tolerated" },
     confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
@@ -297,6 +302,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
     // The Secret is read again at the next withheld edit.
     withheldEdits: { ...optionalText("withheldEdits"), damage: "tolerated" },
+    // It is built again from the live objects.
+    volumes: { ...optionalText("volumes"), damage: "tolerated" },
     // It is built again from the rollouts.
     images: { ...optionalText("images"), damage: "tolerated" },
     // The pods are then taken to have the content that their workload's marks name.

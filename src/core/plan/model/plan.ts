@@ -26,6 +26,7 @@ import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
 import type { LostSource } from "../../rollout/restart/warnings.ts";
 import type { Blocker, StallCause } from "../../rollout/verdict.ts";
 import type { ExternalTarget } from "../../rollout/versions/external.ts";
+import type { DataRecord } from "../inventory/stored-data.ts";
 import type { VersionChange } from "./announcement.ts";
 import type { AnnotatedRequest } from "./hotfix.ts";
 import type { ChosenMode } from "./mode.ts";
@@ -279,6 +280,8 @@ export interface Plan {
   readonly forgotten: readonly ObjectKey[];
   /** The hook state to record before any step is executed; `undefined` keeps the recorded one. */
   readonly hookState?: string | undefined;
+  /** What the live members show of their data. */
+  readonly dataUses?: DataRecord["uses"];
   /** The external targets that the plan depends on. */
   readonly externalTargets: readonly ExternalTarget[];
   /** Warnings about manifests and configuration. */

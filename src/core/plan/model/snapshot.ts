@@ -37,6 +37,7 @@ import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ImageHistory } from "../../rollout/versions/image-history.ts";
 import type { Version } from "../../rollout/versions/version.ts";
 import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
+import type { DataRecord } from "../inventory/stored-data.ts";
 import type { UndoneObjects } from "../inventory/undone-objects.ts";
 import type { OtherAnnouncements } from "./announcement.ts";
 import type { FamilyPrunes, PendingDeleteHooks } from "./family.ts";
@@ -384,6 +385,13 @@ export interface Snapshot {
   readonly confirmedPrune: string;
   /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
   readonly confirmedOrphans?: ReadonlySet<string> | undefined;
+  /**
+   * The data that the stack has had, and an id for each confirmation that now stands at the stack or an
+   * ancestor. `undefined` for the environment of a pull request, whose data nobody would confirm.
+   */
+  readonly data?:
+    | { readonly record: DataRecord; readonly confirmations: readonly string[] }
+    | undefined;
   /** The Secrets that the state ConfigMap records as kept, because they may hold the passwords of data. */
   readonly keptSecrets?: readonly string[] | undefined;
   /** Whether prunes wait until `keptSecrets` is stored. Not in a preview, which stores nothing. */

@@ -33,10 +33,12 @@ function groupByImages(manifests: readonly Manifest[]): ReadonlyMap<string, read
 
 /** The kind and the images without tags or digests. Empty for an object without containers. */
 export function imagesKey(body: JsonObject): string {
-  const repositories = listAt(podTemplateOrPodOf(body), "spec", "containers").flatMap(
-    (each) => imageRepositoryOf(each) ?? [],
-  );
-  return repositories.length === 0
-    ? ""
-    : [kindKey(idOf(body)), ...repositories.toSorted()].join(" ");
+  const repositories = listImageRepositories(body);
+  return repositories.length === 0 ? "" : [kindKey(idOf(body)), ...repositories].join(" ");
+}
+
+export function listImageRepositories(body: JsonObject): readonly string[] {
+  return listAt(podTemplateOrPodOf(body), "spec", "containers")
+    .flatMap((each) => imageRepositoryOf(each) ?? [])
+    .toSorted();
 }

@@ -1,11 +1,14 @@
+// Whether something new in Git is something old under another name: an object within a stack, or a whole child.
+
 import type { Manifest } from "../../manifests/manifest.ts";
 import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
+import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import type { StackRules } from "../model/snapshot.ts";
 import { holdsData } from "../policy/data-loss.ts";
-import { imagesKey } from "./moved-workloads.ts";
+import { imagesKey, listImageRepositories } from "./moved-workloads.ts";
 import { isLongRunning } from "./replacing-stack.ts";
 
 /** Objects, with the name of the Helm release from which their names may be derived. */
@@ -63,12 +66,30 @@ export function isSameApplication(
   const [oldImages = [], newImages = []] = [before, items.map(({ body }) => body)].map((each) => [
     ...new Set(each.filter(isLongRunning).map(imagesKey)),
   ]);
-  const shared = oldImages.filter((each) => newImages.includes(each)).length;
   return (
     matches * 2 > (isRemoved ? Math.min(before.length, items.length) : items.length) &&
-    shared === Math.min(oldImages.length, newImages.length) &&
-    (shared > 0 || oldImages.length === newImages.length || newImages.length === 0)
+    (newImages.length === 0 || haveSameImages(oldImages, newImages))
   );
+}
+
+/** Whether the images of one side are among those of the other. A move may add or drop a sidecar. */
+function haveSameImages(a: readonly string[], b: readonly string[]): boolean {
+  const [before, after] = [new Set(a), new Set(b)];
+  return !before.isDisjointFrom(after) && (before.isSubsetOf(after) || after.isSubsetOf(before));
+}
+
+/**
+ * Whether a new manifest seems to take the place of an object that has left its stack. Images identify a
+ * workload, and its kind a custom resource. A claim has only its name and namespace, and must keep one of them.
+ */
+export function isProbableSuccessor(
+  { id, body }: Manifest,
+  from: ObjectId,
+  images: readonly string[],
+): boolean {
+  if (images.length > 0) return haveSameImages(images, listImageRepositories(body));
+  if (kindKey(id) !== kindKey(from)) return false;
+  return !isBuiltInKind(body) || id.name === from.name || id.namespace === from.namespace;
 }
 
 /** The objects whose data the child would not get, each with the manifest that would replace it. */

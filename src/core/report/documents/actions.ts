@@ -45,15 +45,27 @@ export function describeAction(action: StackAction): string {
   return `${nameAction(action)} at ${action.at.replace(/\.\d+Z$/, "Z")} ${describeActor(action)}`;
 }
 
-/** What a stack's status asks a user to confirm: an older commit, or a prune above the limit. */
-export function findConfirmation(status: {
-  readonly tip: string;
+interface Questions {
+  readonly objects: readonly { readonly blockers: readonly { readonly confirm?: string }[] }[];
   readonly orphans: readonly { readonly confirm?: string }[];
-  readonly refusals: readonly { readonly code: string }[];
-}): { readonly kind: "reset" | "prune"; readonly commit: string } | undefined {
+}
+
+/** The commit that `--confirm-prune` must name, if a prune or a write waits for it. */
+export function findUnconfirmedCommit({ objects, orphans }: Questions): string | undefined {
+  const holds = [...orphans, ...objects.flatMap(({ blockers }) => blockers)];
+  return holds.find(({ confirm }) => confirm !== undefined)?.confirm;
+}
+
+/** What a stack's status asks a user to confirm: an older commit, or a loss of objects or data. */
+export function findConfirmation(
+  status: Questions & {
+    readonly tip: string;
+    readonly refusals: readonly { readonly code: string }[];
+  },
+): { readonly kind: "reset" | "prune"; readonly commit: string } | undefined {
   if (status.refusals.some(({ code }) => code === "behind-cluster")) {
     return { kind: "reset", commit: status.tip };
   }
-  const commit = status.orphans.find(({ confirm }) => confirm !== undefined)?.confirm;
+  const commit = findUnconfirmedCommit(status);
   return commit === undefined ? undefined : { kind: "prune", commit };
 }

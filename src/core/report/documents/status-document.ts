@@ -144,6 +144,8 @@ export const blockerSchema = z.object({
   have: z.string(),
   /** Why Lockstep does not change the target, for example because it is skipped. */
   note: z.string().exactOptional(),
+  /** The commit that `--confirm-prune` must name to end the hold. `note` then has the command. */
+  confirm: z.string().exactOptional(),
   /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
   denied: z.literal(true).exactOptional(),
   /** The gate accepts any known version, so `want` names none. */

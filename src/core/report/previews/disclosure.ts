@@ -72,11 +72,13 @@ export function reviewPullRequest(input: PreviewInput): Review {
   const objects = planned.objects.map((each) => ({
     ...each,
     // Hide what a blocker quotes from a private target: its version or status.
-    blockers: each.blockers.map((blocker) =>
-      isPrivate(blocker.to) && quotesTargetState(blocker, comparison)
-        ? withoutTargetState(blocker)
-        : blocker,
-    ),
+    blockers: each.blockers
+      .map(withoutCommand)
+      .map((blocker) =>
+        isPrivate(blocker.to) && quotesTargetState(blocker, comparison)
+          ? withoutTargetState(blocker)
+          : blocker,
+      ),
   }));
   // If a prune needs confirmation, suggest only the commit trailer. `--confirm-prune` needs the id
   // of the merge commit, which does not exist yet.
@@ -154,6 +156,12 @@ function quotesTargetState(
 ): boolean {
   const isFromOtherStack = reason === "VersionUnsatisfiable" && !comparison.after.has(to);
   return !isFromOtherStack && reason !== "NotServed" && !isMissingPermission(have);
+}
+
+/** The command names the merge commit, which does not exist yet. */
+function withoutCommand(blocker: BlockerStatus): BlockerStatus {
+  const { note: _, ...rest } = blocker;
+  return blocker.confirm === undefined ? blocker : rest;
 }
 
 function withoutTargetState(quoting: BlockerStatus): BlockerStatus {

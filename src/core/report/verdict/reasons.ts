@@ -135,8 +135,9 @@ export function findRequiredAction({
 }: ObjectStatus): BlockerStatus | ObjectStatus["conditions"][number] | undefined {
   return (
     blockers.find(
-      ({ origin, reason }) =>
-        origin === STACK_ORIGIN && ["Cycle", "TargetNotFound", "ProbableMove"].includes(reason),
+      ({ confirm, origin, reason }) =>
+        confirm !== undefined ||
+        (origin === STACK_ORIGIN && ["Cycle", "TargetNotFound", "ProbableMove"].includes(reason)),
     ) ?? conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock")
   );
 }

@@ -107,6 +107,8 @@ export const CONFIRMATIONS = {
     `${object} holds data, and Git has none of the objects that were applied with it`,
   RemovedWithData: ({ stack, object }: With<"stack" | "object">) =>
     `stack ${stack} was removed, and ${object} holds data`,
+  MoveHeld: ({ object }: With<"object">) =>
+    `${object} is held as a probable move, and confirming starts it empty`,
   StartsEmpty: ({ stack }: With<"stack">) =>
     `. If stack ${stack} is held as a move, confirming starts it empty`,
   Covers: ({ stack, parts, count }: With<"stack" | "parts" | "count">) =>

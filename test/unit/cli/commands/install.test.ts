@@ -154,60 +154,15 @@ test.each([
   },
 );
 
-test.each([
-  { situation: "left its volume", claimRef: { namespace: "shop", uid: "1" }, code: 2 },
-  { situation: "only has a volume reserved", claimRef: { namespace: "shop" }, code: 0 },
-  { situation: "had no volume", claimRef: { namespace: "other", uid: "1" }, code: 0 },
-])("install exits with $code if a missing namespace $situation", async ({ claimRef, code }) => {
+test("install prints a deleted namespace again, although it has left a volume", async () => {
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
-  const metadata = { name: "disk" };
+  const [metadata, claimRef] = [{ name: "disk" }, { namespace: "shop", uid: "1" }];
   fake.cluster.put({ apiVersion: "v1", kind: "PersistentVolume", metadata, spec: { claimRef } });
-  const result = await runFakeCommand(fake, "install");
-  expect(result.code).toBe(code);
-  expect(result.stdout.includes("kind: Namespace\nmetadata:\n  name: shop")).toBe(code === 0);
-  expect(/Namespace\/shop.*PersistentVolume disk/.test(result.stderr)).toBe(code === 2);
+  const { code, stdout } = await runFakeCommand(fake, "install");
+  expect(code).toBe(0);
+  expect(stdout).toContain("kind: Namespace\nmetadata:\n  name: shop");
 });
-
-const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
-const BINDING = {
-  apiVersion: "rbac.authorization.k8s.io/v1",
-  kind: "RoleBinding",
-  name: "lockstep-agent:agents",
-};
-const [BEFORE, AFTER] = ["2026-01-01T00:00:00Z", "2026-03-01T00:00:00Z"];
-
-test.each([
-  { situation: "was created again", code: 2 },
-  { situation: "is being deleted", createdAt: BEFORE, deletedAt: AFTER, has: [CLAIM], code: 2 },
-  { situation: "is older than the volume", createdAt: BEFORE, code: 0 },
-  { situation: "has the claim again", has: [CLAIM], code: 0 },
-  { situation: "has the agent's role already", has: [BINDING], code: 0 },
-  { situation: "needs no role", flags: " --rbac cluster", code: 0 },
-])(
-  "install exits with $code if the namespace of a volume $situation",
-  async ({ createdAt = AFTER, deletedAt, has = [], flags = "", code }) => {
-    const fake = openFakeStack();
-    fake.source.commit({ "a.yaml": configMapText("a", "1") });
-    fake.cluster.put({
-      apiVersion: "v1",
-      kind: "PersistentVolume",
-      metadata: { name: "disk", creationTimestamp: "2026-02-01T00:00:00Z" },
-      spec: { claimRef: { namespace: "shop", name: "data", uid: "1" } },
-    });
-    const times = {
-      creationTimestamp: createdAt,
-      ...(deletedAt && { deletionTimestamp: deletedAt }),
-    };
-    fake.cluster.put({ apiVersion: "v1", kind: "Namespace", metadata: { name: "shop", ...times } });
-    for (const { name, ...type } of has) {
-      fake.cluster.put({ ...type, metadata: { name, namespace: "shop" } });
-    }
-    const result = await runFakeCommand(fake, `install${flags}`);
-    expect(result.code).toBe(code);
-    expect(/Namespace\/shop.*PersistentVolume disk/.test(result.stderr)).toBe(code === 2);
-  },
-);
 
 test("--record-users fails on a cluster without MutatingAdmissionPolicy", async () => {
   const fake = openFakeStack();

@@ -6,6 +6,7 @@ import { checkCycleAcrossStacks } from "./cycle.ts";
 import { checkDependencyGates } from "./dependency-gates.ts";
 import { checkDependentsRolledBack, recheckDependentsRolledBack } from "./dependents-first.ts";
 import { checkEarlierRuns } from "./earlier-runs.ts";
+import { checkEmptyStart } from "./empty-start.ts";
 import { checkExpiredJob } from "./expired-job.ts";
 import { checkFreshReads } from "./fresh-reads.ts";
 import { checkHookName } from "./hook-name.ts";
@@ -21,6 +22,7 @@ import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
+import { checkSecretKeys } from "./secret-keys.ts";
 import { checkServiceSelector } from "./service-selector.ts";
 import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
 import { checkSharedService } from "./shared-service.ts";
@@ -77,6 +79,8 @@ export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
     checkStaleWrite,
     checkUpgradeHold,
     checkCycleAcrossStacks,
+    checkEmptyStart,
+    checkSecretKeys,
     checkClaimTemplates,
     checkCrdRevert,
     checkWriteBackoff,

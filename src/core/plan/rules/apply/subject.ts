@@ -23,6 +23,7 @@ export interface ObjectSubject {
 
 export interface WriteSubject extends ObjectSubject {
   readonly write: CandidateWrite;
+  readonly drift: DriftDecision;
   /** The error of the drift check or of the write that was tried before this one. */
   readonly earlierError: WriteError | undefined;
 }

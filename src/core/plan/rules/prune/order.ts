@@ -13,6 +13,7 @@ import { checkLeavingAccounts, checkOtherStacks } from "./other-stacks.ts";
 import { checkOwnedClaims, checkUsualClaimOwner } from "./owned-claims.ts";
 import { checkPendingHooks } from "./pending-hooks.ts";
 import { checkPodUse } from "./pod-use.ts";
+import { checkProbableMove } from "./probable-move.ts";
 import { checkRollouts } from "./rollouts.ts";
 import { checkRunningHook } from "./running-hook.ts";
 import { checkRunningJob } from "./running-job.ts";
@@ -45,6 +46,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkRunningJob,
     checkFamilyPlans,
     checkConfirmation,
+    checkProbableMove,
     checkIgnoredFile,
     checkUsualClaimOwner,
     checkServingPods,
