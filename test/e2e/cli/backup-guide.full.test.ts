@@ -202,7 +202,6 @@ describeReal("the steps of the guide to backups, under generated roles", () => {
       JSON.stringify(await agent.statusOf()).includes("DataLost"),
     );
     const { code, stdout } = await agent.run("status");
-    console.log(stdout);
     expect(code).toBe(1);
     expect(await agent.kubectl("get", "statefulsets,pvc", "-o=name")).toBe("");
 

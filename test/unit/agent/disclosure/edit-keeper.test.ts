@@ -87,6 +87,8 @@ test("each value that a revert removes from a Secret is kept, without a pull req
   expect(shop.status().drift.map(({ edit }) => edit)).toEqual(
     kept.map(({ id }) => id).toReversed(),
   );
+  const report = [...shop.reportBranch.files.values()].join();
+  for (const { id } of kept) expect(report).toContain(`lockstep adopt --edit ${id}`);
 });
 
 test("a repeat of an edit keeps its id after a restart, and is not listed again once it is acknowledged", async () => {

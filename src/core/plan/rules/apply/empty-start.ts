@@ -26,7 +26,7 @@ export function checkEmptyStart(subject: WriteSubject): ApplyCheck {
   const [lost, move] = [findLostClaims(item, context), findMove(item, context)];
   const queries = [...lost.queries, ...move.queries];
   if (queries.length > 0) return needs(queries);
-  const question = { purpose: "To start empty", until: context.snapshot.nowMs + RECHECK_MS };
+  const question = { purpose: "To start anyway", until: context.snapshot.nowMs + RECHECK_MS };
   if (lost.value.length > 0) {
     return askToConfirm(subject, {
       ...question,
@@ -54,7 +54,7 @@ function explainLoss(claims: readonly LostClaim[]): string {
   const reserve = `reserve the retained volume with kubectl patch pv ${names} -p '${patch}'`;
   // Only an agent that reads the volume sees the reservation.
   const isSeen = volumes.every(({ fate }) => fate === "retained");
-  return `${loss}. ${restore}, or ${reserve}${isSeen ? "" : ", and then confirm as below"}`;
+  return `${loss}. ${restore}, or ${reserve}${isSeen ? "" : ", and then confirm"}`;
 }
 
 function explainMove({ key }: ObjectState, { from, claims }: Move): string {
