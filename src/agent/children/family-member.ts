@@ -1,6 +1,6 @@
 import { prunesByItself } from "../../core/config/children/holds.ts";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
-import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
+import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { parseHookState } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
@@ -13,7 +13,9 @@ import {
   confirmsPrune,
   PRUNE_TRAILER,
   readStoredState,
+  type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
+import { parseDataRecord } from "../../core/plan/inventory/stored-data.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -78,8 +80,13 @@ export class FamilyMember {
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
   }
 
+  describeData({ volumes }: StoredState): Snapshot["data"] {
+    if (environmentKeyOf(this.#deps.setup.config) !== "") return undefined;
+    return { record: parseDataRecord(volumes), confirmations: this.#listConfirmations() };
+  }
+
   /** An id for each confirmation that stands at the stack or an ancestor, as a command or a trailer. */
-  listConfirmations(): readonly string[] {
+  #listConfirmations(): readonly string[] {
     const { lookup, setup, stack } = this.#deps;
     const { lineage = [] } = setup.config.parent ?? {};
     const { active, target } = stack.source;

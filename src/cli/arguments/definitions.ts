@@ -75,7 +75,7 @@ export const COMMANDS = {
       ["--prune", "let the named manual Application delete what has left Git"],
       [
         "--confirm-prune <commit>",
-        "confirm the deletions of this commit that the prune limit blocks",
+        "confirm the deletions and losses of data that wait at this commit",
       ],
       ["--confirm-reset <commit>", "apply this commit even if the cluster records a newer one"],
     ],

@@ -30,6 +30,7 @@ import {
 } from "../../../src/core/plan/inventory/state-config-map.ts";
 import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/stored-failure.ts";
 import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
+import { parseDataRecord, renderDataRecord } from "../../../src/core/plan/inventory/stored-data.ts";
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
 import {
@@ -311,6 +312,16 @@ describeParser("hot-fixes", {
       },
     ],
     requests: [["a", ago(1)]],
+  }),
+});
+
+describeParser("the volumes of a stack", {
+  parse: parseDataRecord,
+  isRejection: ({ uses }) => uses.size === 0,
+  write: (record) => renderDataRecord(record) ?? "",
+  samples: jsonSamples({
+    uses: { [ID]: { state: "used", images: ["postgres"], claims: [["data-db-0", "pvc-1"]] } },
+    confirmations: ["a"],
   }),
 });
 

@@ -1,5 +1,4 @@
 import { describeSourcePath } from "../../../core/config/agent-config.ts";
-import { environmentKeyOf } from "../../../core/config/environments/settings.ts";
 import { RETRY_HOOKS_ANNOTATION } from "../../../core/manifests/hooks/state.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
@@ -17,7 +16,6 @@ import { readImageHistories } from "../../../core/plan/images/stored.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { listUndoneRollouts } from "../../../core/plan/inventory/rollback-target.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { type DataRecord, parseDataRecord } from "../../../core/plan/inventory/stored-data.ts";
 import { findUndoneObjects } from "../../../core/plan/inventory/undone-objects.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
@@ -139,10 +137,6 @@ export class PlannerState {
   #blockerRefs: readonly ObjectRef[] = [];
   /** Objects that changed since `updateHistory` last ran. */
   readonly #changedKeys = new Set<ObjectKey>();
-  #dataRecord: { text: string | undefined; record: DataRecord } = {
-    text: undefined,
-    record: parseDataRecord(),
-  };
   #needsFullPlan = true;
   #hasPlanned = false;
   #isQuerying = false;
@@ -416,7 +410,7 @@ export class PlannerState {
       ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback, active),
       keptSecrets: content.keptSecrets,
-      data: this.#describeData(content),
+      data: family.describeData(content),
       waitsUntilSecretsStored: !isPreview(options),
       deleteHooks,
       family: family.familyPrunes(cache.orphans.size > 0),
@@ -442,14 +436,6 @@ export class PlannerState {
   get #sourcePath(): string {
     const { revision } = this.#deps.source.target;
     return revision?.location.path ?? describeSourcePath(this.#setup.config);
-  }
-
-  #describeData({ volumes }: StoredState): Snapshot["data"] {
-    if (environmentKeyOf(this.#setup.config) !== "") return undefined;
-    if (this.#dataRecord.text !== volumes) {
-      this.#dataRecord = { text: volumes, record: parseDataRecord(volumes) };
-    }
-    return { record: this.#dataRecord.record, confirmations: this.family.listConfirmations() };
   }
 
   #describeUnproven(): Pick<Snapshot, "unproven"> {

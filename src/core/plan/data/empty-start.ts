@@ -29,7 +29,7 @@ export interface LostClaim extends EarlierClaim {
   readonly fate: "retained" | "gone" | "unknown";
 }
 
-export interface Move {
+export interface DataMove {
   /** The object that had the data. It is the held object itself, if only its claims are renamed. */
   readonly from: ObjectId;
   readonly claims: readonly EarlierClaim[];
@@ -81,7 +81,7 @@ export function findLostClaims(
 }
 
 /** The data that a predecessor leaves behind, while the object would get new claims. */
-export function findMove(item: ObjectState, context: PlanContext): Queried<Move | undefined> {
+export function findMove(item: ObjectState, context: PlanContext): Queried<DataMove | undefined> {
   const { confirmedPrune, desired, memos } = context.snapshot;
   const reader = new Reader(item, context);
   if (confirmedPrune === desired.revision) return reader.result(undefined);
@@ -92,8 +92,9 @@ export function findMove(item: ObjectState, context: PlanContext): Queried<Move 
       const claims = findLeftClaims(each, user, reader, context);
       return claims === undefined ? [] : { from: each.id, claims };
     });
-    if (moves.length > 0 && getsNewClaim(item, user, reader, context))
-      return reader.result(moves[0]);
+    if (moves.length > 0 && getsNewClaim(item, user, reader, context)) {
+return reader.result(moves[0]);
+}
   }
   return reader.result(undefined);
 }

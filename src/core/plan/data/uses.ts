@@ -24,19 +24,20 @@ export function selectDataUse(key: ObjectKey, context: PlanContext): DataUse | u
   if (item?.manifest.hook !== undefined || TASK_KINDS.has(kindKey(idOf(live)))) return undefined;
   const state = item === undefined ? "left" : "used";
   if (isBuiltInKind(live)) {
-    const used = listClaims(live);
-    if (used.length === 0) return undefined;
-    const seen = isClaim(live) ? [live] : (snapshot.rollouts.get(key)?.related ?? []);
-    const volumes = new Map(
-      seen.filter(isClaim).map((each) => [claimNameOf(each), volumeOf(each)]),
-    );
-    const claims = used.map(({ name }) => [name, volumes.get(name) ?? ""] as const);
-    return { state, images: listImageRepositories(live), claims };
+    const claims = listOwnClaims(live, key, snapshot);
+    return claims.length === 0 ? undefined : { state, images: listImageRepositories(live), claims };
   }
   const claims = listOperatorClaims(live, snapshot.rollouts.get(key));
   // Storage outside the cluster has no claim, so only the orphan itself shows it.
   const hasData = claims.length > 0 || (state === "left" && hasClaim(live));
   return hasData ? { state, images: [], claims } : undefined;
+}
+
+function listOwnClaims(live: JsonObject, key: ObjectKey, snapshot: Snapshot): DataUse["claims"] {
+  return listClaims(live).map(({ name }) => {
+    const seen = isClaim(live) ? [live] : snapshot.rollouts.get(key)?.related;
+    return [name, volumeOf(seen?.find((each) => isClaim(each) && claimNameOf(each) === name))];
+  });
 }
 
 /** The claims that the running pods of a custom resource mount. */

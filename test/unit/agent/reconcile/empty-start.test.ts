@@ -59,7 +59,7 @@ async function run(manifests: readonly JsonObject[], settings: JsonObject = {}) 
   const { cluster } = agent;
   cluster.namespaces.add("other");
   function provision(): void {
-    for (const object of [...cluster.objects.values()]) {
+    for (const object of cluster.objects.values().toArray()) {
       const { namespace } = idOf(object);
       for (const { name } of listClaims(object).filter(({ source }) => source !== undefined)) {
         const found = live(agent, `PersistentVolumeClaim/${namespace}/${name}`);

@@ -5,7 +5,7 @@ import {
   findLostClaims,
   findMove,
   type LostClaim,
-  type Move,
+  type DataMove,
   mayStartEmpty,
 } from "../../data/empty-start.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
@@ -57,7 +57,7 @@ function explainLoss(claims: readonly LostClaim[]): string {
   return `${loss}. ${restore}, or ${reserve}${isSeen ? "" : ", and then confirm"}`;
 }
 
-function explainMove({ key }: ObjectState, { from, claims }: Move): string {
+function explainMove({ key }: ObjectState, { from, claims }: DataMove): string {
   const owner = objectKey(from) === key ? "" : ` of ${objectKey(from)}`;
   const place = claims.length === 0 ? "" : ` in the ${nameClaims(claims)}`;
   return `${key} would start without the data${owner}${place}. To keep the data, go back to the earlier names in Git, or fill the new claims first, as with lockstep restore`;
