@@ -28,9 +28,9 @@ import {
   type StoredState,
   stateConfigMapId,
 } from "../../../src/core/plan/inventory/state-config-map.ts";
+import { parseDataRecord, renderDataRecord } from "../../../src/core/plan/inventory/stored-data.ts";
 import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/stored-failure.ts";
 import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
-import { parseDataRecord, renderDataRecord } from "../../../src/core/plan/inventory/stored-data.ts";
 import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
 import {

@@ -93,8 +93,8 @@ export function findMove(item: ObjectState, context: PlanContext): Queried<DataM
       return claims === undefined ? [] : { from: each.id, claims };
     });
     if (moves.length > 0 && getsNewClaim(item, user, reader, context)) {
-return reader.result(moves[0]);
-}
+      return reader.result(moves[0]);
+    }
   }
   return reader.result(undefined);
 }

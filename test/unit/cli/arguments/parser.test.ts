@@ -359,7 +359,7 @@ Options:
   --timeout <duration>      maximum time to wait (default: "1h")
   --commit <commit>         approve the named stack only if it is still as in this commit
   --prune                   let the named manual Application delete what has left Git
-  --confirm-prune <commit>  confirm the deletions of this commit that the prune limit blocks
+  --confirm-prune <commit>  confirm the deletions and losses of data that wait at this commit
   --confirm-reset <commit>  apply this commit even if the cluster records a newer one
   -h, --help                print this help
 

@@ -1,11 +1,11 @@
 import { listText } from "../../../model/base/text.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import {
+  type DataMove,
   type EarlierClaim,
   findLostClaims,
   findMove,
   type LostClaim,
-  type DataMove,
   mayStartEmpty,
 } from "../../data/empty-start.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
