@@ -219,7 +219,6 @@ async function renamedDatabase(stack: IncidentStack, expect: ExpectStatic) {
     const { claim, service } = await writeFirstOrder(stack);
 
     const rename = await stack.commit({ "db.yaml": databaseSet("pg", "15", storage) });
-    const pg = podAddressOf(await stack.runs("pg", "15"));
     const orphan = await stack.waitFor("the prune needs a confirmation", async () =>
       (await stack.status())?.orphans.find(({ confirm }) => confirm === rename),
     );
@@ -228,8 +227,10 @@ async function renamedDatabase(stack: IncidentStack, expect: ExpectStatic) {
     expect(await claimOf(stack)).toBe(claim);
     const db = podAddressOf(await stack.runs("db", "15"));
     expect(await sql(db, "select item from orders")).toEqual(["first"]);
+    expect(await stack.uidOf("apps/v1", "StatefulSet", "pg")).toBeUndefined();
 
     await stack.commit({ "README.md": "" }, `Confirm\n\nLockstep-Confirm-Prune: ${stack.name}`);
+    const pg = podAddressOf(await stack.runs("pg", "15"));
     await stack.waitFor("the database and its claim are deleted", async () => {
       return (await stack.podsOf("db")).length === 0 && (await claimOf(stack)) === undefined;
     });
