@@ -128,33 +128,57 @@ export async function releaseUpgradeHold({ state }: Reconciler): Promise<void> {
   });
 }
 
+/** The commit whose approval is stored, or why none is. Both are absent if the stack needs no approval. */
+export interface Approval {
+  readonly commit?: string;
+  readonly refusal?: string;
+}
+
 /**
- * Records that a stack that needs an approval may apply its tip once. Nothing is recorded for a
- * suspended stack, because the request would take effect when the stack is resumed.
+ * Records that a stack that needs an approval may apply its tip once.
  * @param plannedTip The commit whose plan the user has seen.
  * @param options `contents` is the `contentKey` of each stack in that plan.
- * @returns the commit that is now approved, if any.
  * @throws {ClusterError}
  */
 export async function requestSync(
-  { source, state }: Reconciler,
+  stack: Reconciler,
   plannedTip?: string,
   {
     contents,
     prune,
   }: { readonly contents?: readonly string[]; readonly prune?: boolean | undefined } = {},
-): Promise<string | undefined> {
+): Promise<Approval> {
+  const { source, state } = stack;
   await state.read();
-  if (!state.needsApproval) return undefined;
+  if (!state.needsApproval) return {};
   if (plannedTip === undefined) await source.fetch();
-  if (source.tip === "" || state.suspension !== undefined) return undefined;
+  const obstacle = await findApprovalObstacle(stack);
+  if (obstacle !== undefined) return { refusal: `nothing was approved, because ${obstacle}` };
   const requestedSync = plannedTip ?? source.tip;
   await state.request(() => ({
     requestedSync,
     requestedPrune: prune === true ? requestedSync : undefined,
     approvedContent: contents?.slice(0, APPROVED_STACKS_MAX),
   }));
-  return requestedSync;
+  return { commit: requestedSync };
+}
+
+/** An approval that outlasted a suspension or a rollback would turn `resume` into a deploy. */
+async function findApprovalObstacle({
+  errors,
+  source,
+  state,
+}: Reconciler): Promise<string | undefined> {
+  if (source.tip === "") {
+    const cause = errors.list()[0]?.message ?? "the repository did not answer in time";
+    return `the newest commit cannot be fetched: ${cause}`;
+  }
+  if (state.suspension !== undefined) return "the stack is suspended; resume it first";
+  const { content } = await state.read();
+  const isRolledBack =
+    parseRollback(content.rollback) !== undefined ||
+    readStatus(content.status)?.rollback?.inheritedFrom !== undefined;
+  return isRolledBack ? "the stack is rolled back; resume it first" : undefined;
 }
 
 /**

@@ -256,10 +256,11 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
     return withPlan(run, async (plan, contents) => {
+      const approval = await requestSync(stack, plan.tip, { contents, prune: request.prune });
+      if (approval.refusal !== undefined) return refuse(approval.refusal);
       await releaseUpgradeHold(stack);
-      const approved = await requestSync(stack, plan.tip, { contents, prune: request.prune });
       const message = `${request.stack}: syncing ${nameChange(plan, plan.tip)}`;
-      return { ...done(message), ...describeApproval(plan, approved) };
+      return { ...done(message), ...describeApproval(plan, approval.commit) };
     });
   },
 

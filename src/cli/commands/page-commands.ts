@@ -1,5 +1,6 @@
 import type { Replica } from "../../agent/manager/replica.ts";
 import {
+  type Approval,
   confirmPrune,
   confirmReset,
   isTipReviewed,
@@ -18,6 +19,7 @@ import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { describeApproval } from "../../core/report/messages/approval.ts";
 import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
 import type { ActionRequest, ActionResult, CommandRequest } from "../../ports/stack-actions.ts";
@@ -168,13 +170,9 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     await releaseUpgradeHold(stack);
     // Only a stack that the user has named is approved.
     const mayApprove = options.isForAll !== true && stack.state.needsApproval;
-    const changes = mayApprove ? await readChanges(stack) : undefined;
-    const approved = mayApprove
-      ? await requestSync(stack, tip, { prune: request.prune })
-      : undefined;
+    const result = mayApprove ? await approve(stack, request) : answer(null);
     replica.requestFetch(stack.setup.config, tip);
-    const message = approved ? warnOfUndoneRollout(stack.state.rollouts) : "";
-    return { ...answer(null), message, ...(changes && describeApproval(changes, approved)) };
+    return result;
   },
 
   async confirm({ stack, options: { confirmedPrune, confirmedReset }, checkReach }) {
@@ -193,6 +191,20 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       : refuse(`--confirm-${kind}`, `${typed} is not the latest commit, nothing was confirmed`);
   },
 };
+
+/** Approves the fetched tip. After a refusal the command goes on, and shows the status that explains it. */
+async function approve(stack: Reconciler, { prune }: ActionRequest): Promise<ActionResult> {
+  const { source, state } = stack;
+  const changes = await readChanges(stack);
+  const stored = await state.readStatus();
+  const isInvalid = stored?.tip === source.tip ? isTipRejected(stored) : source.problems.length > 0;
+  const { commit, refusal }: Approval = isInvalid
+    ? { refusal: "nothing was approved, because the newest commit is invalid" }
+    : await requestSync(stack, source.tip, { prune });
+  if (refusal !== undefined) return { ...answer(null, false), message: refusal };
+  const message = warnOfUndoneRollout(state.rollouts);
+  return { ...answer(null), message, ...describeApproval(changes, commit) };
+}
 
 /** The reason names the user wherever it is shown. */
 function commandOf(request: ActionRequest) {

@@ -50,8 +50,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   HealthUnknown: {
     cause:
       "It has no status, or one that says nothing about its health, and its kind has no `ready` rule.",
-    nextStep:
-      "Add a rule to `health`. It is shown as ready, but objects that wait for it stay held.",
+    nextStep: "Add a rule to `health`. It counts as ready for its stack, but opens no gate.",
   },
   HealthIgnored: {
     cause: "It is not ready, and has `argocd.argoproj.io/ignore-healthcheck`.",
@@ -79,6 +78,14 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
     cause: "`unknownVersion: allow` opened a gate.",
     nextStep: "To have the versions compared, give the target a version.",
   },
+  VersionSkew: {
+    cause: "It runs a higher version than its `lockstep` target, as after a hot-fix.",
+    nextStep: "Upgrade the target, or downgrade the dependent.",
+  },
+  Deferred: {
+    cause: "Git's last change is not live, because it is skipped or its stack is `off`.",
+    nextStep: "Remove the label or change the mode. Or make the change by hand.",
+  },
   Deadlock: {
     cause:
       "Held objects wait for each other, a `lockstep` target loses its version, or a webhook rejects its own repair. `plan --ref` shows it, and `sync` ends.",
@@ -86,8 +93,8 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   },
   ActionRequired: {
     cause:
-      "Kubernetes waits for you to [delete a pod](../troubleshooting.md#a-pod-is-not-replaced) or change a claim.",
-    nextStep: "Run the command in the message.",
+      "Kubernetes waits for you to [delete a pod](../troubleshooting.md#a-pod-is-not-replaced) or change a claim. Or a chart's CRD was edited by hand.",
+    nextStep: "Take the step in the message.",
   },
   Skipped: {
     cause: "Says who set the skip label, and until when.",

@@ -191,6 +191,8 @@ function judge(status: StackStatus | undefined): {
   if (status.reconciling || status.notEnforcing) return { state: "awaited", text };
   if (status.approval) return { state: "held", text: "a change waits for lockstep sync" };
   if (group === "paused") return { state: "held", text: "it is suspended" };
-  if (group === "observed" || hold !== undefined) return { state: "held", text };
+  // The tool called such a stack ready, so the switch has not broken it.
+  const isInherited = own.every((each) => each === "ScaledToZero" || each === "VersionSkew");
+  if (group === "observed" || hold !== undefined || isInherited) return { state: "held", text };
   return { state: group === "failing" && isQuiescent ? "failed" : "awaited", text };
 }

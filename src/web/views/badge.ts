@@ -45,6 +45,8 @@ const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
   Held: HELD_STYLE,
   RollbackRequested: { label: "Rolling back" },
   Reverting: { label: "Drifted", iconName: "drift" },
+  ScaledToZero: { label: "Scaled to zero" },
+  VersionSkew: { label: "Version skew" },
   Drifted: { label: "Drifted", iconName: "drift" },
   RestartMissed: { label: "Needs restart" },
   Pruning: { label: "Pruning" },

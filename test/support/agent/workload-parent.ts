@@ -27,14 +27,15 @@ export function rollOut(cluster: FakeCluster, live: JsonObject): void {
   const { name, namespace } = idOf(live);
   const revision = `${name}-${tagOf(live)}`;
   const isReady = !revision.endsWith("9");
+  const replicas = objectAt(live, "spec")?.["replicas"] === 0 ? 0 : 1;
   const status = {
     observedGeneration: generationOf(live) ?? 1,
     updateRevision: revision,
     currentRevision: isReady ? revision : "",
-    replicas: 1,
-    updatedReplicas: 1,
-    readyReplicas: Number(isReady),
-    availableReplicas: Number(isReady),
+    replicas,
+    updatedReplicas: replicas,
+    readyReplicas: isReady ? replicas : 0,
+    availableReplicas: isReady ? replicas : 0,
   };
   if (JSON.stringify(live["status"]) === JSON.stringify(status)) return;
   const updated = withStatus(live, status);
@@ -48,7 +49,9 @@ export function rollOut(cluster: FakeCluster, live: JsonObject): void {
     ownerReferences: [{ ...owner, controller: true }],
   };
   const spec = objectAt(live, "spec", "template", "spec") ?? {};
-  cluster.put({ apiVersion: "v1", kind: "Pod", metadata, spec, status: { phase: "Running" } });
+  const pod = { apiVersion: "v1", kind: "Pod", metadata, spec, status: { phase: "Running" } };
+  if (replicas === 0) cluster.remove(keyFrom(`Pod/${namespace}/${name}-0`));
+  else cluster.put(pod);
   cluster.put(updated);
 }
 

@@ -191,8 +191,10 @@ async function recordRequests(
     return withVerdict({ ...stack.status, refusals: stack.errors.list() }, false);
   }
   await releaseUpgradeHold(stack);
-  const approved = selectedStack === name && (await requestSync(stack, reviewedTip, { prune }));
-  const warning = approved && warnOfUndoneRollout(stack.state.rollouts);
+  const { commit, refusal } =
+    selectedStack === name ? await requestSync(stack, reviewedTip, { prune }) : {};
+  // The sync that follows shows what keeps the stack from its commit, and sets the exit code.
+  const warning = refusal ?? (commit && warnOfUndoneRollout(stack.state.rollouts));
   if (warning) stack.setup.ports.log.warn(warning, { stack: name });
   return undefined;
 }

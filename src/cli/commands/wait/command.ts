@@ -189,11 +189,11 @@ async function readUnfinishedChildren(
 }
 
 function describeSuccess(status: StackStatus, nowMs: number): string {
-  const skippedCount = status.objects.filter(({ phase }) => phase === "Skipped").length;
-  const skippedSuffix =
-    skippedCount === 0 ? "" : `, except for ${countText(skippedCount, "skipped object")}`;
+  const offCount = status.objects.filter(({ mode }) => mode === "off").length;
+  const offSuffix =
+    offCount === 0 ? "" : `, except for ${countText(offCount, "object")} in mode off`;
   const revision = shortCommit(status.revision);
-  return `is rolled out (active revision ${revision})${skippedSuffix}${statusAgeText(status, nowMs)}`;
+  return `is rolled out (active revision ${revision})${offSuffix}${statusAgeText(status, nowMs)}`;
 }
 
 /** @param hasCommit Whether the stack has reached the commit; `undefined` if Git did not answer. */

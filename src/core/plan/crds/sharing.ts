@@ -1,7 +1,6 @@
+import type { Drift } from "../../drift/drift.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
-import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
-import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -14,6 +13,7 @@ import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import type { Sharing } from "../policy/shared-namespace.ts";
 import { findMissingChanges } from "./missing-change.ts";
 import { findNarrowing } from "./narrowing.ts";
+import { findSchemaEdit, VERSIONS_PATH } from "./schema-edit.ts";
 
 interface Subject extends OwnedObject {
   readonly takeOver: TakeOver;
@@ -85,6 +85,8 @@ function guardAgainstNarrowing(
   if (narrowedPart !== undefined) {
     const missing = findUnappliedChange(manifest, subject, snapshot);
     if (missing !== undefined) return asHeld(manifest, missing, narrowedPart, rules);
+    const edit = isOurs && !hasSharedAnnotation && findSchemaEdit(manifest, live, rules);
+    if (edit) return asEdited(edit, narrowedPart, rules);
     const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${narrowedPart}; to apply that copy, set helm.takeOverCrds: true`;
     return asReadOnly(manifest, reason);
   }
@@ -100,15 +102,14 @@ function guardAgainstNarrowing(
  * installer's copy still has does not count, because that is how a newer CRD looks.
  */
 function findUnappliedChange(
-  { body }: Manifest,
+  manifest: Manifest,
   { applied, live }: ExistingObject,
   { isRollback, memos, rules }: Snapshot,
 ): string | undefined {
   if (applied === undefined || isRollback === true) return undefined;
+  const { body } = manifest;
   if (applied === "lost") return memos.call(findNarrowing, body, live);
-  const isEdited = findFieldOwners(live, VERSIONS_PATH).some(({ manager }) =>
-    isPersonLike(manager, rules.people ?? []),
-  );
+  const isEdited = findSchemaEdit(manifest, live, rules) !== undefined;
   const changes = memos.call(findMissingChanges, applied.body, body, live);
   const change = changes.find(({ isRemoval }) => isEdited || !isRemoval);
   return change?.path.replace(".schema.openAPIV3Schema", "").replaceAll(".properties.", ".");
@@ -126,6 +127,12 @@ function asHeld(
     expected: `that edit undone or added to the chart, or Git's change made in the live CRD. To overwrite the CRD, set ${describePolicy("replace", rules)}; to leave it to others, set ${describePolicy("create", rules)}`,
   };
   return { isReadOnly: false, isMarked: false, warnings: [], problem };
+}
+
+function asEdited(edit: Drift, narrowedPart: string, rules: StackRules): Sharing {
+  const drift = { ...edit, rule: "a revert would narrow the CRD" };
+  const advice = `its schema was edited by hand, and the chart's copy would remove or restrict ${narrowedPart}; undo that edit, or add it to the chart. To overwrite the CRD, set ${describePolicy("replace", rules)}; to leave it to others, set ${describePolicy("create", rules)}`;
+  return { isReadOnly: true, isMarked: false, warnings: [], keptEdit: { drift, advice } };
 }
 
 function describePolicy(policy: "create" | "replace", { tools }: StackRules): string {
@@ -151,12 +158,7 @@ function wasAppliedByStack({ live, owner, history }: ExistingObject, rules: Stac
   return owner.kind === "ours" || (history.uid === uidOf(live) && !wasReleased(live));
 }
 
-const VERSIONS_PATH = fieldPath(["spec", "versions"]);
-
-/**
- * Whether Lockstep still owns `spec.versions`, which shows that no other client has changed a
- * schema. That list is atomic, so any client that changes a schema becomes its owner.
- */
+/** Whether Lockstep still owns `spec.versions`, which shows that no other client has changed a schema. */
 function ownsVersions(live: JsonObject, { manager, renamedFrom }: StackRules): boolean {
   return findFieldOwners(live, VERSIONS_PATH).some((entry) =>
     [manager, ...renamedFrom].some((name) => isOwnEntry(entry, name)),

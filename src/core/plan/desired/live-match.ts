@@ -131,8 +131,32 @@ export function isDesiredApplied({ lastApplied, restart, wanted }: ObjectState):
  * wait only for its rollout.
  */
 export function isSyncedExternally(item: ObjectState | undefined, memos: Memos): boolean {
-  if (item?.live === undefined || !isObservedOrSkipped(item)) return false;
-  return memos.call(matchesManifest, item.live, item.wanted.expected, item.isSharedWithTool);
+  return item !== undefined && isObservedOrSkipped(item) && hasGitValues(item, memos);
+}
+
+/** Whether the live object has what Git sets, and has lost what Git has dropped since the last apply. */
+export function hasGitValues(item: ObjectState, memos: Memos): boolean {
+  const { isSharedWithTool, lastApplied, live, wanted } = item;
+  if (live === undefined || !memos.call(matchesManifest, live, wanted.expected, isSharedWithTool)) {
+    return false;
+  }
+  return (
+    lastApplied.kind !== "known" ||
+    !memos.call(hasDroppedValue, live, lastApplied.desired.expected, wanted.expected)
+  );
+}
+
+function hasDroppedValue(live: Json | undefined, applied: Json, wanted: Json | undefined): boolean {
+  if (isJsonObject(applied)) {
+    return Object.entries(applied).some(
+      ([key, value]) =>
+        !isControlKey(key) && hasDroppedValue(valueAt(live, key), value, valueAt(wanted, key)),
+    );
+  }
+  if (isJsonList(applied) && isJsonList(wanted) && isJsonList(live)) {
+    return wanted.some((item, index) => hasDroppedValue(live[index], applied[index] ?? {}, item));
+  }
+  return wanted === undefined && live !== undefined && contains(live, applied, isJsonEqual);
 }
 
 export function isObservedOrSkipped({ mode, skipStatus }: ObjectState): boolean {

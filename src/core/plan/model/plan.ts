@@ -325,6 +325,8 @@ export interface OrphanPlan {
    * before taking it over.
    */
   readonly movingTo?: string;
+  /** A kept orphan is pruned once its skip or hot-fix ends. */
+  readonly isDeferred?: true;
   /**
    * Why the orphan stays, in the cases that need special handling:
    *
@@ -382,7 +384,10 @@ export interface OrphanPlan {
   readonly step: DeleteStep | undefined;
 }
 
-export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs" | "neededBy"> &
+export type KeepReason = Pick<
+  OrphanPlan,
+  "reason" | "movingTo" | "keptAs" | "neededBy" | "isDeferred"
+> &
   Partial<Pick<OrphanPlan, "blockingStacks">>;
 
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */

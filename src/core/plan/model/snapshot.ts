@@ -531,6 +531,8 @@ export interface ObjectHistory {
         readonly reaction?: AwaitedReaction;
         /** It was read from the stored status, which has only a digest of the fingerprint. */
         readonly isRestored?: true;
+        /** Its health is unknown, and it counts as ready. The search that decides this is not repeated. */
+        readonly isAssumedReady?: true;
       }
     | undefined;
   /** The exits of its containers since their pods were first Ready. Restored from the status. */

@@ -46,7 +46,23 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
     return { reason: `${exclusion}, so it is released instead`, keptAs: "released" };
   }
   const reason = explainNeed(object, snapshot);
-  return reason === undefined ? undefined : { reason };
+  if (reason !== undefined) return { reason };
+  const deferral = explainDeferral(object, snapshot);
+  if (deferral === undefined) return undefined;
+  // A removed child releases what it keeps, so no prune follows.
+  return { reason: deferral, ...(snapshot.family?.removal === undefined && { isDeferred: true }) };
+}
+
+/** The prune follows once the skip or hot-fix ends. */
+function explainDeferral(
+  object: JsonObject,
+  { hotfixes, nowMs, rules }: Snapshot,
+): string | undefined {
+  const { skip } = findSkip(object, rules, nowMs);
+  if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
+  return hotfixes?.objects.get(objectKey(idOf(object))) === "active"
+    ? "it has a hot-fix, and is pruned when that ends"
+    : undefined;
 }
 
 function explainNeed(object: JsonObject, snapshot: Snapshot): string | undefined {
@@ -106,17 +122,12 @@ function isPrunedToo(key: ObjectKey, snapshot: Snapshot): boolean {
   return live !== undefined && findKeepReason(live, snapshot) === undefined;
 }
 
-/** Describes what forbids the prune, such as a skip, hot-fix, annotation or setting. */
+/** Describes what forbids the prune, such as an annotation or a setting. */
 function explainProtection(
   object: JsonObject,
-  { history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
+  { history, rules, otherStacks }: Snapshot,
 ): string | undefined {
   const key = objectKey(idOf(object));
-  const { skip } = findSkip(object, rules, nowMs);
-  if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
-  if (hotfixes?.objects.get(key) === "active") {
-    return "it has a hot-fix, and is pruned when that ends";
-  }
   const pruneBan = findPruneBan(object);
   if (pruneBan !== undefined) return pruneBan;
   // A protection that was in Git, but never reached the live object.

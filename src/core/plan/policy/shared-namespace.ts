@@ -1,3 +1,4 @@
+import type { Drift } from "../../drift/drift.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { fileAndLine, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
@@ -11,13 +12,15 @@ import type { OwnedObject, TakeOver } from "./owner.ts";
 
 /** How a stack treats an existing object that others use too: a Namespace, or a chart's CRD. */
 export interface Sharing {
-  /** The stack uses the live object as it is, and neither writes it nor reports its drift. */
+  /** The stack uses the live object as it is, and neither writes it nor checks it for drift. */
   readonly isReadOnly: boolean;
   /** Whether to set `lockstep.dev/shared`, which keeps the object from being pruned. */
   readonly isMarked: boolean;
   readonly warnings: readonly Warning[];
   /** Why Git's change cannot be applied. It holds the object and its dependents. */
   readonly problem?: Problem;
+  /** A manual edit of the stack's own CRD. It stays, because a revert would take fields from custom resources. */
+  readonly keptEdit?: { readonly drift: Drift; readonly advice: string };
 }
 
 /**

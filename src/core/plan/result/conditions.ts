@@ -12,6 +12,7 @@ import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entrie
 import { redactPath } from "../../report/documents/redaction.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { VersionStatus } from "../../rollout/versions/running.ts";
+import type { PlanContext } from "../context/plan-context.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -28,22 +29,28 @@ import { findHotfixRequest } from "../policy/hotfix-request.ts";
 import { findPruneAnnotationError } from "../policy/keep.ts";
 import { findOtherGitOpsTool } from "../policy/owner.ts";
 import type { Decision } from "./decision.ts";
-import { compareWithGit, isAdopted } from "./drifts.ts";
+import { describeDeferral } from "./deferral.ts";
+import { compareWithGit, findKeptEdit, isAdopted } from "./drifts.ts";
+import { describeExistingSkew } from "./existing-skew.ts";
 import { describeOldValues, describeRestart } from "./restarts.ts";
 
 /** The conditions that accompany an object's phase. */
 export function describeConditions(
   item: ObjectState,
   decision: Decision,
-  snapshot: Snapshot,
+  context: PlanContext,
   versions: VersionStatus | undefined,
 ): readonly Condition[] {
+  const { snapshot } = context;
   return [
+    ...describeDeferral(item, context),
+    ...describeExistingSkew(item, versions, context),
     ...scaledToZeroConditions(versions),
     ...overrideConditions(decision),
     ...driftConditions(item, decision),
     ...preHookConditions(item, decision),
     ...outdatedConditions(item),
+    ...keptEditConditions(item),
     ...unknownDriftConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
     ...revertRequestConditions(item, decision),
@@ -176,17 +183,21 @@ function overrideConditions(decision: Decision): readonly Condition[] {
   }));
 }
 
-/** Reports that a skipped or `create-only` object differs from Git. */
+/** Reports that a `create-only` object differs from Git. */
 function outdatedConditions(item: ObjectState): readonly Condition[] {
-  const { live, mode, restart, skipStatus } = item;
-  const isSkipped = skipStatus.skip !== undefined;
-  const isUnenforced = live !== undefined && (isSkipped || mode.mode === "create-only");
+  const { live, mode, restart } = item;
+  const isUnenforced = live !== undefined && mode.mode === "create-only";
   if (!isUnenforced || isDesiredApplied(item) || restart.isRestartOnly) return [];
   if (item.isKeptByRollback) {
     return [{ type: "Drifted", message: "it differs from the rollback's target, and is kept" }];
   }
-  const reason = isSkipped ? "it is skipped" : "mode create-only never updates it";
-  return [{ type: "Drifted", message: `it differs from Git; ${reason}` }];
+  return [{ type: "Drifted", message: "it differs from Git; mode create-only never updates it" }];
+}
+
+function keptEditConditions(item: ObjectState): readonly Condition[] {
+  const isEnforced = item.mode.mode === "enforce" && item.skipStatus.skip === undefined;
+  const edit = isEnforced ? findKeptEdit(item) : undefined;
+  return edit === undefined ? [] : [{ type: "ActionRequired", message: edit.advice }];
 }
 
 /**

@@ -8,6 +8,7 @@ import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
+import { findUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { once } from "../../model/base/memoize.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
@@ -30,6 +31,7 @@ import {
 } from "../model/plan.ts";
 import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 import { isInRevertScope } from "../policy/revert-request.ts";
+import type { Sharing } from "../policy/shared-namespace.ts";
 import type { Decision } from "./decision.ts";
 import { revertRollsPods } from "./pod-replacement.ts";
 
@@ -57,16 +59,33 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
   );
   const ignored = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored];
   const ignoredDrifts = ignored.map((drift): PlannedDrift => ({ drift, action: "ignored" }));
-  const { leftAtZero } = item.unmanaged;
-  if (leftAtZero) ignoredDrifts.push({ drift: leftAtZero, action: "ignored", leftAtZero: true });
   // An unreadable object does not count as deleted.
   const isAbsent = item.observation?.kind === "absent";
   const hasJobEnded = item.jobOutcome !== undefined;
   if (!isAbsent || hasJobEnded || item.lastApplied.kind === "none") {
-    return [...found, ...ignoredDrifts];
+    return [...found, ...ignoredDrifts, ...planIrrevertible(item)];
   }
   const missing = missingDrift(item.manifest.id);
   return [plannedDrift(missing, actionOfMissing(decision, item), item), ...found];
+}
+
+/** The differences that the drift check does not find, and that only a person can end. */
+function planIrrevertible(item: ObjectState): readonly PlannedDrift[] {
+  const { leftAtZero } = item.unmanaged;
+  if (leftAtZero !== undefined) {
+    // `ignored` keeps it out of proposals and gates.
+    return [{ ...plannedDrift(leftAtZero, "observed", item), action: "ignored", leftAtZero: true }];
+  }
+  const edit = findKeptEdit(item);
+  if (edit === undefined) return [];
+  return [plannedDrift(edit.drift, item.skipStatus.skip ? "skipped" : "observed", item)];
+}
+
+/** The manual edit of a chart's CRD, unless a rule ignores it. */
+export function findKeptEdit({ sharing, unmanaged }: ObjectState): Sharing["keptEdit"] {
+  const edit = sharing?.keptEdit;
+  if (edit === undefined || unmanaged.ignoresAllDrift === true) return undefined;
+  return findUnmanaged(unmanaged.paths, edit.drift.path) === undefined ? edit : undefined;
 }
 
 /**

@@ -1,4 +1,3 @@
-import { formatLocation, type Warning } from "../../manifests/manifest.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readVersions, type VersionStatus } from "../../rollout/versions/running.ts";
 import {
@@ -9,15 +8,16 @@ import {
 } from "../../rollout/versions/version.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
+import type { Condition } from "../model/plan.ts";
 
-/** Warns of each `lockstep` target that runs a lower version than the object, as after a manual edit. */
-export function warnOfExistingSkew(
-  { key, manifest, mode }: ObjectState,
+/** Reports each `lockstep` target that runs a lower version than the object, as after a manual edit. */
+export function describeExistingSkew(
+  { key, mode }: ObjectState,
   versions: VersionStatus | undefined,
   { edgesFrom, snapshot }: PlanContext,
-): readonly Warning[] {
+): readonly Condition[] {
   if (versions === undefined || mode.mode === "off") return [];
-  return (edgesFrom.get(key) ?? []).flatMap((edge): Warning | [] => {
+  return (edgesFrom.get(key) ?? []).flatMap((edge): Condition | [] => {
     if (edge.gate.kind !== "lockstep" || edge.externalKind !== "") return [];
     const targetKey = objectKey(edge.target);
     const target = snapshot.rollouts.get(targetKey);
@@ -27,8 +27,8 @@ export function warnOfExistingSkew(
     const lowest = lowestOf(parseVersions(readVersions(target, options, snapshot.memos).running));
     if (lowest === undefined || compareVersions(highest, lowest, edge.compare) <= 0) return [];
     return {
-      where: formatLocation(manifest.location),
-      what: `version skew: ${key} runs ${highest.text}, but its dependency ${targetKey} runs ${lowest.text}. Upgrade the dependency, or downgrade the dependent`,
+      type: "VersionSkew",
+      message: `it runs ${highest.text}, but its dependency ${targetKey} runs ${lowest.text}. Upgrade the dependency, or downgrade the dependent`,
     };
   });
 }

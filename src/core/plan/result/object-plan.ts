@@ -43,7 +43,6 @@ import { warnOfBlindGates } from "./blind-gates.ts";
 import { describeConditions } from "./conditions.ts";
 import type { Decision } from "./decision.ts";
 import { describeFight, planDrifts } from "./drifts.ts";
-import { warnOfExistingSkew } from "./existing-skew.ts";
 import { describeFailingPod } from "./failing-pod.ts";
 import { warnOfMixedBuilds } from "./mixed-builds.ts";
 import { chooseObservedPhase, choosePhase, type PhaseDecision } from "./phase.ts";
@@ -94,7 +93,7 @@ export function buildObjectPlan(
     conditions: [
       ...phase.conditions,
       ...failingPod.conditions,
-      ...describeConditions(item, permittedDecision, context.snapshot, versions),
+      ...describeConditions(item, permittedDecision, context, versions),
       ...fight.conditions,
       ...rateLimit.conditions,
     ],
@@ -118,7 +117,7 @@ export function buildObjectPlan(
     ...(failingPod.warning && { warning: failingPod.warning }),
     ...pods.fields,
     ...standstill.fields,
-    ...warnOfSkew(item, versions, context),
+    ...warnOfSkew(item, context),
     lostSources: item.restart.lostSources,
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
@@ -180,13 +179,8 @@ function findRecoveryTimers(
   });
 }
 
-function warnOfSkew(
-  item: ObjectState,
-  versions: VersionStatus | undefined,
-  context: PlanContext,
-): Pick<ObjectPlan, "skewWarnings"> {
+function warnOfSkew(item: ObjectState, context: PlanContext): Pick<ObjectPlan, "skewWarnings"> {
   const skewWarnings = [
-    ...warnOfExistingSkew(item, versions, context),
     ...warnOfBlindGates(item, context),
     ...warnOfMixedBuilds(item, context.snapshot),
   ];

@@ -18,16 +18,19 @@ import { type Condition, isRevertOrBookkeeping, type Query } from "../model/plan
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";
 import type { Decision } from "./decision.ts";
 import { findManualSteps, type ManualStep } from "./manual-steps.ts";
+import { awaitsController } from "./missing-status.ts";
 import { explainStall, findFailureTime, type Unready } from "./stall.ts";
 import { findProgressTime } from "./standstill.ts";
 
 /**
  * How long a custom resource that reports no health stays `ApplyingChanges` before it counts as
- * `Ready` with `HealthUnknown`.
+ * `Ready` with `HealthUnknown`, unless it needs a controller that has not answered.
  */
 const HEALTH_GRACE_MS = 60_000;
 const NO_CONTROLLER =
-  "no controller has written its status, so its dependents stay held; check that its controller is running";
+  "no controller has written its status; check that its controller is running, or add a rule to the stack's health";
+const ASSUMED_READY =
+  "no controller has written its status. It counts as ready for its stack and for dependsOn, but opens no gate";
 
 export interface PhaseDecision {
   readonly phase: Phase;
@@ -173,8 +176,15 @@ function phaseOfProgress(
     if (nowMs < graceEndsAtMs) {
       return { ...plainPhase("ApplyingChanges"), progress, requeueAtMs: graceEndsAtMs };
     }
-    const message = hasStatus(rollout.object) ? verdict.message : NO_CONTROLLER;
-    return { ...plainPhase("Ready"), progress, conditions: [{ type: "HealthUnknown", message }] };
+    const isAssumedReady = item.history.progress?.isAssumedReady === true;
+    if (isAssumedReady || !awaitsController(item, rollout, context.snapshot)) {
+      const message = hasStatus(rollout.object) ? verdict.message : ASSUMED_READY;
+      return {
+        ...plainPhase("Ready"),
+        progress: { ...progress, isAssumedReady: true },
+        conditions: [{ type: "HealthUnknown", message }],
+      };
+    }
   }
   const deadlineMs = Math.min(sinceMs + rules.progressDeadlineMs, failsAtMs ?? Infinity);
   if (nowMs >= deadlineMs) {

@@ -7,7 +7,11 @@ import { objectKey } from "../../model/object/object-id.ts";
 import { isPinned } from "../../report/documents/holds.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
-import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
+import {
+  hasSkippedChange,
+  isSettled,
+  withoutReady,
+} from "../../report/documents/status-predicates.ts";
 import { assess } from "../../report/verdict/assessment.ts";
 import type { Dependency } from "./rollout.ts";
 
@@ -31,7 +35,8 @@ export function isReadyForFlux(stack: UnfinishedStack): boolean {
   const hasRejection = status.refusals.some(({ id }) => id !== "");
   if (!hasPlannedTip(stack) || hasRejection || hasUnmetCheck(status)) return false;
   const unsettled = listUnsettled(status);
-  if (unsettled.length === 0) return true;
+  // Flux does not wait for what it skips, but a skipped change has not been judged.
+  if (unsettled.length === 0) return !isJudged(config) || !hasSkip(status);
   if (isJudged(config) || !unsettled.every((each) => isDoneForFlux(each, status))) return false;
   const { id, skipsHealth } = config.parent?.tool ?? {};
   if (id?.kind === "HelmRelease") {
@@ -48,12 +53,18 @@ export function listUnfinishedCommits(
   stack: UnfinishedStack,
   lastChange: string,
 ): readonly string[] {
-  if (!hasPlannedTip(stack) || hasUnmetCheck(stack.status)) return [lastChange];
+  if (!hasPlannedTip(stack) || hasUnmetCheck(stack.status) || hasSkip(stack.status)) {
+    return [lastChange];
+  }
   // A restart follows the change of another object.
   const restarted = new Set(stack.status.restarts?.flatMap(({ consumers }) => consumers));
   return listUnsettled(stack.status).map((each) =>
     isApplied(each) && !restarted.has(each.id) ? each.appliedRevision : lastChange,
   );
+}
+
+function hasSkip({ objects }: StackStatus): boolean {
+  return withoutReady(objects).some(hasSkippedChange);
 }
 
 function listUnsettled({ objects }: StackStatus): readonly ObjectStatus[] {

@@ -126,6 +126,9 @@ function explainUnfinished(dependency: Dependency): Explanation {
     return ["Stalled", `it ${state}, and has not rolled out ${commit}`];
   }
   if (assess(status).hold === "window") return WINDOW_EXPLANATION;
+  if (assess(status).hold === "skip") {
+    return ["Stalled", `an object is skipped, so it has not rolled out ${commit}`];
+  }
   const unsettledObjects = status.objects.filter((each) => !isSettled(each));
   if (unsettledObjects.length > 0 && unsettledObjects.every(({ mode }) => mode === "observe")) {
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];

@@ -77,7 +77,7 @@ function findHold(status: StackStatus): Message | undefined {
   }
   if (rollback !== undefined) return { code: "StackRolledBack", stack };
   if (hotfixes.length > 0) return { code: "StackHotfixed", stack };
-  // Skipped objects count as in sync, but the commit was not tested on them.
+  // Even if a skipped object has the commit, nothing has judged its health.
   const isSkipped =
     isStackOff(status) || withoutReady(objects).some(({ skip }) => skip !== undefined);
   return isSkipped ? { code: "StackSkips", stack } : undefined;

@@ -4,7 +4,7 @@ import { z } from "zod";
 export const LISTED_CHILDREN_MAX = 50;
 
 /** The deliberate reasons for a stack to differ from Git, the most notable first. */
-export const HOLDS = ["rollback", "window", "upgrade", "hotfix"] as const;
+export const HOLDS = ["rollback", "window", "skip", "upgrade", "hotfix", "unenforced"] as const;
 export type Hold = (typeof HOLDS)[number];
 
 /** A parent's summary of its direct children. A child's state includes that of its own children. */
@@ -19,9 +19,19 @@ export const childrenSchema = z.object({
   rollingBack: z.int().optional(),
   /** How many are not in sync, but still make progress by themselves. */
   progressing: z.int(),
-  /** How many are out of sync only because of a rollback, a window, an upgrade of the agent or a hot-fix. */
+  /**
+   * How many are out of sync only on purpose. `skip`: a change waits for a skip to end. `unenforced`: a skip keeps
+   * an edit or an orphan, or the child is off.
+   */
   onHold: z
-    .object({ rollback: z.int(), window: z.int(), upgrade: z.int(), hotfix: z.int() })
+    .object({
+      rollback: z.int(),
+      window: z.int(),
+      skip: z.int(),
+      upgrade: z.int(),
+      hotfix: z.int(),
+      unenforced: z.int(),
+    })
     .partial()
     .optional(),
   /** A set's children for pull requests. No other field counts them. */

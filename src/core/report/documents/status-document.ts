@@ -91,6 +91,10 @@ const condition = z.object({
     /** It is scaled to zero. */
     "NothingRuns",
     "VersionOverridden",
+    /** It runs a higher version than its `lockstep` target. */
+    "VersionSkew",
+    /** Git's last change is not live, because it is skipped or its stack is off. */
+    "Deferred",
     /** Waiting will not end the hold, for example because held objects wait for each other. */
     "Deadlock",
     "Skipped",
@@ -111,7 +115,7 @@ const condition = z.object({
     "RestartMissed",
     /** Its pods keep an old value of a Secret or ConfigMap that nobody has asked to watch. */
     "OldValue",
-    /** Kubernetes does not continue until a person runs the command in the message. */
+    /** Nothing changes until a person takes the step in the message. */
     "ActionRequired",
   ]),
   since: z.string(),
@@ -290,7 +294,7 @@ export const driftSchema = z.object({
   ended: z.enum(["reverted", "gone"]).exactOptional(),
   /**
    * With `observed`: the workload was scaled to zero, and Lockstep does not set its replicas. `rule`
-   * says why. The stack stays in sync.
+   * says why.
    */
   leftAtZero: z.literal(true).exactOptional(),
   /** Why the live value cannot be adopted or proposed in a pull request. Absent if it can. */
@@ -374,6 +378,8 @@ export const orphanSchema = z.object({
   confirm: z.string().exactOptional(),
   /** It may be a copy. Only its commit can tell, and that cannot be read at present. */
   unproven: z.literal(true).exactOptional(),
+  /** It is kept only until its skip or hot-fix ends. */
+  deferred: z.literal(true).exactOptional(),
   /** It is kept because this other stack has it in Git. */
   movingTo: z.string().exactOptional(),
   /** The pod that blocks the prune is about to end, so `sync` waits. */

@@ -1,6 +1,6 @@
 import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { findDifferingIndexes, memoizeScan } from "../../model/base/memoize.ts";
-import type { DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
+import type { ConditionStatus, DriftStatus, ObjectStatus, StackStatus } from "./status-document.ts";
 
 /** Whether every object has mode `off`, in which case the stack was not checked at all. */
 export function isStackOff({ objects }: StackStatus): boolean {
@@ -9,15 +9,26 @@ export function isStackOff({ objects }: StackStatus): boolean {
 
 /**
  * Whether a drift is unresolved. Differences in field ownership alone, changes that
- * `create-only` allows, and a scale to zero that Lockstep leaves, do not count.
+ * `create-only` allows, and additions to a skipped object do not count.
  */
 export function isOpenDrift(drift: DriftStatus): boolean {
   const isOwnershipOnly = drift.class === "coowned" || drift.class === "legacy";
   const isAllowed =
-    drift.action === "observed" && (drift.mode === "create-only" || drift.leftAtZero === true);
-  return (
-    !isOwnershipOnly && !isAllowed && !["reverted", "ignored", "skipped"].includes(drift.action)
-  );
+    (drift.action === "observed" && drift.mode === "create-only") ||
+    (drift.action === "skipped" && drift.class === "added");
+  return !isOwnershipOnly && !isAllowed && !["reverted", "ignored"].includes(drift.action);
+}
+
+export function findCondition(
+  { conditions }: ObjectStatus,
+  type: ConditionStatus["type"],
+): ConditionStatus | undefined {
+  return conditions.find((each) => each.type === type);
+}
+
+/** Whether Git has a change for the object that its skip keeps from being live. */
+export function hasSkippedChange(object: ObjectStatus): boolean {
+  return object.mode !== "off" && findCondition(object, "Deferred") !== undefined;
 }
 
 /** Whether the object has reached a final phase and waits for nothing. */
@@ -49,12 +60,6 @@ export function awaitsRestart({
   return isDue && mode === "enforce" && phase === "Ready";
 }
 
-/** The workloads whose pods have missed a change of a Secret or ConfigMap that has lost its label. */
-export const listMissedRestarts: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
-  memoizeScan((objects) =>
-    objects.filter(({ conditions }) => conditions.some(({ type }) => type === "RestartMissed")),
-  );
-
 /**
  * The new (`changed`) and the old (`replaced`) status of each object that may have changed.
  * Statuses at the same index are compared by reference.
@@ -71,17 +76,26 @@ export function findChangedObjects(
   };
 }
 
-/** Leaves out the objects that are ready and wait for nothing, which are nearly all of a large stack. */
+/** Leaves out the objects that are ready and need nothing, which are nearly all of a large stack. */
 export const withoutReady: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
-  memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));
+  memoizeScan((objects) =>
+    objects.filter((each) => each.phase !== "Ready" || !isSettled(each) || findLastingFault(each)),
+  );
 
-/** Whether the object stays as the previous version of the agent left it. */
+/** The condition that keeps even a ready object's stack out of sync, until a person acts. */
+export function findLastingFault({ conditions }: ObjectStatus): ConditionStatus | undefined {
+  return conditions.find(
+    ({ type }) => type === "ActionRequired" || type === "VersionSkew" || type === "RestartMissed",
+  );
+}
+
 /** Whether the rollout is unfinished, and every object that is left waits for a gate. */
 export function isAllHeld({ objects }: StackStatus): boolean {
   const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
   return unsettled.length > 0 && unsettled.every(({ blockers }) => blockers.length > 0);
 }
 
+/** Whether the object stays as the previous version of the agent left it. */
 export function hasUpgradeHold({
   blockers,
 }: {

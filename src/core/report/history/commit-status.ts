@@ -240,14 +240,15 @@ function withChildren(
 
 /**
  * Children succeed once all have rolled out and pruned, and fail once the remaining ones cannot
- * progress. A child that waits for its deployment window has not failed.
+ * progress. A child that waits for its deployment window, or for a skip to end, has not failed.
  */
 function judgeChildren(
   children: NonNullable<StackStatus["children"]>,
 ): CommitState["state"] | "pruning" {
   const { onHold, progressing, pruning, rolledOut, total } = children;
   if (progressing > 0) return "pending";
-  if (rolledOut < total) return rolledOut + (onHold?.window ?? 0) >= total ? "pending" : "failure";
+  const deferred = (onHold?.window ?? 0) + (onHold?.skip ?? 0);
+  if (rolledOut < total) return rolledOut + deferred >= total ? "pending" : "failure";
   return pruning === undefined ? "success" : "pruning";
 }
 

@@ -468,8 +468,10 @@ export function hotfixCountText(count: number): string {
 const HOLD_TEXTS: Readonly<Record<Hold, string>> = {
   rollback: "rolled back",
   window: "waiting for a window",
+  skip: "waiting for a skip to end",
   upgrade: "held after the agent's upgrade",
   hotfix: "hot-fixed",
+  unenforced: "skipped or off",
 };
 
 /** The end of a parent's count of its children: `, 1 rolled back, 2 waiting for a window`. */

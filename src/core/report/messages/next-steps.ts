@@ -7,6 +7,7 @@ import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   findContestedId,
+  hasSkippedChange,
   isOpenDrift,
   isTipRejected,
   listFailedHooks,
@@ -149,23 +150,40 @@ export function adviseOnHold(stack: StackStatus): NoteParts | undefined {
   if (hasOtherAdvice || unready.some(({ phase }) => phase === "Stalled")) return undefined;
   const blocker = unready.flatMap(({ blockers }) => blockers).find(adviseOnBlocker);
   if (blocker !== undefined) return adviseOnBlocker(blocker);
+  return adviseOnDifference(stack);
+}
+
+function adviseOnDifference(stack: StackStatus): NoteParts | undefined {
   return (
     adviseOnRange(stack) ??
     adviseOnPrune(stack) ??
     adviseOnFight(stack) ??
+    adviseOnZero(stack) ??
     adviseOnObservedDrift(stack) ??
     adviseOnSkip(stack)
   );
 }
 
-/** A stack with a skipped object counts as in sync, so nothing else says that a change is missing. */
-function adviseOnSkip(stack: StackStatus): NoteParts | undefined {
-  const skipped = withoutReady(stack.objects).find(({ conditions }) =>
-    ["Skipped", "Drifted"].every((type) => conditions.some((each) => each.type === type)),
+function adviseOnZero(stack: StackStatus): NoteParts | undefined {
+  const drift = stack.drift.find((each) => each.leftAtZero === true && isOpenDrift(each));
+  return (
+    drift && [
+      `scale ${createObjectNamer(stack)(drift.id)} up again. If it should run nothing, set replicas: 0 in Git`,
+    ]
   );
+}
+
+function adviseOnSkip(stack: StackStatus): NoteParts | undefined {
+  const skipped =
+    withoutReady(stack.objects).find(hasSkippedChange) ??
+    stack.drift.find((each) => each.action === "skipped" && isOpenDrift(each)) ??
+    stack.orphans.find(
+      ({ deferred, id }) =>
+        deferred === true && stack.hotfixes?.some((each) => each.id === id) !== true,
+    );
   return (
     skipped && [
-      `${createObjectNamer(stack)(skipped.id)} differs from Git, but is skipped. To apply it, remove the label or annotation that skips it from the live object`,
+      `${createObjectNamer(stack)(skipped.id)} differs from Git, but is skipped. To sync it, remove the label or annotation that skips it from the live object`,
     ]
   );
 }

@@ -1,10 +1,10 @@
 import { countText, truncate } from "../../model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
+  findLastingFault,
   isOpenDrift,
   isSettled,
   isTipRejected,
-  listMissedRestarts,
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { assess, type StackVerdict } from "../verdict/assessment.ts";
@@ -124,8 +124,10 @@ function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   if (object !== undefined) return describeObject(object, nameOf);
   const drift = stack.drift.find(isOpenDrift);
   if (drift !== undefined) return `${nameOf(drift.id)}: ${explainDriftWithValues(drift)}`;
-  const [stale] = listMissedRestarts(stack.objects);
-  if (stale !== undefined) return describeObject(stale, nameOf);
+  for (const each of withoutReady(stack.objects)) {
+    const fault = findLastingFault(each);
+    if (fault !== undefined) return `${nameOf(each.id)}: ${fault.message}`;
+  }
   const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
   return orphan && `${nameOf(orphan.id)}: ${explainOrphan(orphan, stack)}`;
 }

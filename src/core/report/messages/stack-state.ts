@@ -7,7 +7,9 @@ import { countOnHold } from "../documents/children-status.ts";
 import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
+  findCondition,
   findContestedId,
+  hasSkippedChange,
   hasUpgradeHold,
   isAllHeld,
   isDeadlocked,
@@ -75,8 +77,16 @@ function explainSevereState(stack: StackStatus, verdict: StackVerdict): string |
     explainUnmetHealthCheck(stack) ??
     explainHoldingCheck(stack) ??
     explainRepairedRollout(stack) ??
-    explainHoldAfterUpgrade(stack)
+    explainHoldAfterUpgrade(stack) ??
+    explainSkippedChange(stack, verdict)
   );
+}
+
+function explainSkippedChange(stack: StackStatus, { group }: StackVerdict): string | undefined {
+  const [first, ...more] = withoutReady(stack.objects).filter(hasSkippedChange);
+  if (first === undefined || group !== "on-hold") return undefined;
+  const others = more.length === 0 ? "" : ` (and ${more.length} more)`;
+  return `deferred at ${nameChange(stack)}: ${createObjectNamer(stack)(first.id)} is skipped, and lacks Git's last change${others}`;
 }
 
 function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
@@ -103,6 +113,7 @@ function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: Stac
 function isRollbackFinished({ children, healthChecks, objects }: StackStatus): boolean {
   return (
     withoutReady(objects).every((each) => isSettled(each) || hasUpgradeHold(each)) &&
+    !withoutReady(objects).some(hasSkippedChange) &&
     healthChecks === undefined &&
     children?.rolledOut === children?.total
   );
@@ -257,7 +268,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
   if (reason === "Unobserved") return `unobserved at ${commit}: no running agent has checked it`;
   if (!withoutReady(objects).every(isSettled)) return explainUnfinishedObjects(stack, verdict);
   const { group } = EFFECTS[reason];
-  if (group === "on-hold" && verdict.hold !== undefined) return explainOwnHold(stack);
+  if (group === "on-hold" && verdict.hold !== undefined) return explainOwnHold(stack, verdict);
   if (group === "waiting" && children !== undefined) {
     return explainChildren(stack, children, verdict);
   }
@@ -268,7 +279,7 @@ function explainProgress(stack: StackStatus, verdict: StackVerdict): string {
       : ` with ${countText(openDriftCount, "difference")} from Git${fightText(stack)}`;
   // Without open drift, a rollback is out of sync because its prunes are pending.
   return rollback === undefined
-    ? `out of sync at ${commit}${why || heldPrunesText(stack)}${skippedText(objects)}`
+    ? `out of sync at ${commit}${why || skewText(stack) || heldPrunesText(stack)}${skippedText(objects)}`
     : explainRollback(rollback, openDriftCount > 0) + why;
 }
 
@@ -280,7 +291,7 @@ function explainChildren(
   const { inSync, progressing, rollingBack = 0, total } = children;
   const counts = `${inSync} of ${total} children in sync${onHoldCountsSuffix(children)}`;
   if (stack.rollback === undefined) {
-    return `${hold === "window" ? "deferred" : "out of sync"} at ${nameChange(stack)}, ${counts}`;
+    return `${nameHold(hold)} at ${nameChange(stack)}, ${counts}`;
   }
   // A child that the rollback leaves as it is may be out of sync for good.
   return progressing + rollingBack === 0
@@ -293,6 +304,11 @@ function fightText(stack: StackStatus): string {
   return id === undefined
     ? ""
     : `, and another client keeps changing ${createObjectNamer(stack)(id)}`;
+}
+
+function skewText({ objects }: StackStatus): string {
+  const hasSkew = withoutReady(objects).some((each) => findCondition(each, "VersionSkew"));
+  return hasSkew ? " with a version skew" : "";
 }
 
 function heldPrunesText({ orphans }: StackStatus): string {
@@ -334,13 +350,18 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
     : `${commit} is held because ${createObjectNamer(stack)(unserved.id)} ${REASONS.NotServed.label}`;
 }
 
-function explainOwnHold(stack: StackStatus): string {
+function explainOwnHold(stack: StackStatus, { hold }: StackVerdict): string {
   const { children, rollback, window } = stack;
   if (rollback !== undefined) return explainRollback(rollback, true);
   const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `. Children: ${childHolds.slice(", ".length)}`;
-  // Only a change that waits for a window is shown as "deferred". A hot-fix is "out of sync".
-  return `${window === undefined ? "out of sync" : "deferred"} at ${nameChange(stack)}${suffix}`;
+  const state = window === undefined ? nameHold(hold) : "deferred";
+  return `${state} at ${nameChange(stack)}${skippedText(stack.objects)}${suffix}`;
+}
+
+/** What waits for a window or a skip is "deferred". A hot-fix is "out of sync". */
+function nameHold(hold: StackVerdict["hold"]): string {
+  return hold === "window" || hold === "skip" || hold === "unenforced" ? "deferred" : "out of sync";
 }
 
 /** `, 2 skipped, 1 off`. Empty if no object is skipped. */

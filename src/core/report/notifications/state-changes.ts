@@ -287,6 +287,7 @@ function findRolledOut(
   // A rollout can succeed although declarations were rejected, but then the commit is only partly applied.
   const hasRejected = (status.children?.rejected.length ?? 0) > 0;
   if (hasRejected && changesOwnObjects(status, [newest.commit])) return undefined;
+  if (assess(status).hold === "skip") return undefined;
   const rolledOut = { commit: newest.commit, rollout: newest.number };
   if (newest.outcome === "succeeded") return rolledOut;
   const isPartial = newest.outcome === "in-progress" && waitsOnlyForChildWindows(status);

@@ -7,7 +7,7 @@ export interface StatusHealth {
   readonly isInSync: boolean;
   /** False if the stack only waits for a manual sync. */
   readonly isSuspended: boolean;
-  /** Only a rollback, a window or a hot-fix keeps it, or its children, from being in sync. */
+  /** Only a deliberate hold, such as a rollback or a window, keeps it or its children from being in sync. */
   readonly isOnHold: boolean;
   /**
    * Whether it has a rollback of its own. Inherited ones do not count, so that one rollback raises one

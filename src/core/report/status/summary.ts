@@ -233,9 +233,19 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassSummaryInput): OrphanStat
     ...(confirm !== undefined && { confirm }),
     ...facts,
     ...unappliedProtectionOf(orphan),
-    ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
-    ...(orphan.endsByItself === true && { endsByItself: true }),
+    ...describeOutlook(orphan),
     ...(orphan.isActiveHook === true && { activeHook: true }),
+  };
+}
+
+/** What becomes of an orphan that is not deleted yet. */
+function describeOutlook(
+  orphan: OrphanPlan,
+): Pick<OrphanStatus, "deferred" | "endsByItself" | "movingTo"> {
+  return {
+    ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
+    ...(orphan.isDeferred === true && { deferred: true }),
+    ...(orphan.endsByItself === true && { endsByItself: true }),
   };
 }
 

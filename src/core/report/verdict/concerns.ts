@@ -22,6 +22,7 @@ export interface Concern {
 const START_MS = 10_000;
 
 const PERSON = { need: "needs-person" } as const;
+const LEFT_ALONE = { need: "left-alone" } as const;
 export const AUTOMATIC = { need: "automatic" } as const;
 
 /** Any other reason may only follow from the first one, as a held prune does from a rollout. */
@@ -40,7 +41,7 @@ export function listConcerns(
 ): readonly Concern[] {
   const { inheritedFrom, until = "" } = status.suspended ?? {};
   if (group === "paused") return [follow(inheritedFrom, until ? "automatic" : "left-alone")];
-  if (group === "observed") return [{ need: "left-alone" }];
+  if (group === "observed") return [LEFT_ALONE];
   const hasUnlistedFault = status.cycles.length > 0 || status.promotion?.state === "failed";
   if (group === "approval" || hasUnlistedFault) return [PERSON];
   return reasons
@@ -84,7 +85,11 @@ const CONCERNS: Readonly<Partial<Record<Reason, Finder>>> = {
   HeldByWindow: ({ window }) => [
     follow(window?.inheritedFrom, window?.opensAt ? "automatic" : "needs-person"),
   ],
-  ObjectsHeldAfterUpgrade: () => [{ need: "left-alone" }],
+  ObjectsHeldAfterUpgrade: () => [LEFT_ALONE],
+  ChangeSkipped: () => [LEFT_ALONE],
+  PruneSkipped: () => [LEFT_ALONE],
+  EditSkipped: () => [LEFT_ALONE],
+  StackOff: () => [LEFT_ALONE],
 };
 
 function wait(stack: string | undefined): Concern {

@@ -55,7 +55,8 @@ const OUTAGE = { ...FAULT, exitCode: 3, notifies: "blocked" } as const;
 const INVALID = { ...FAULT, progress: "stops", notifies: "commit-rejected" } as const;
 
 const INCOMPLETE = { rollout: "incomplete", promotion: "incomplete" } as const;
-const UNFINISHED = { ...INCOMPLETE, commitStatus: "pending", notifies: "blocked" } as const;
+const NOT_LIVE = { ...INCOMPLETE, commitStatus: "pending" } as const;
+const UNFINISHED = { ...NOT_LIVE, notifies: "blocked" } as const;
 const ROLLOUT = { ...WAIT, ...UNFINISHED, history: "in-progress" } as const;
 const FAILURE = { ...FAULT, ...UNFINISHED, commitStatus: "failure", history: "failed" } as const;
 const UNPRUNED = { rollout: "pruning", promotion: "pruning" } as const;
@@ -76,7 +77,7 @@ export const EFFECTS = {
   /** The active revision has validation errors, which hold only the objects connected to them. */
   ManifestInvalid: { ...INVALID, ...INCOMPLETE, commitStatus: "failure" },
   DeclarationRejected: { ...INVALID, exitCode: 2, progress: "none", promotion: "declaration" },
-  /** A deadlock, a dependency on a stack that cannot exist, or a step that Kubernetes leaves to a user. */
+  /** A deadlock, a dependency on a stack that cannot exist, or a step that only a user can take. */
   ActionRequired: { ...FAULT, hold: "none" },
   HealthCheckFailed: FAILURE,
   /** The parent has no commit to pass on. Its own status has the cause. */
@@ -90,6 +91,10 @@ export const EFFECTS = {
   /** A rollback is requested, but its commit has not been planned yet. */
   RollbackRequested: WAIT,
   Reverting: { ...FAULT, progress: "continues" },
+  /** A workload runs nothing, and neither Lockstep nor an autoscaler will start it. */
+  ScaledToZero: { ...FAULT, ...NOT_LIVE },
+  /** A dependent runs a higher version than its `lockstep` target. */
+  VersionSkew: { ...FAULT, ...NOT_LIVE },
   Drifted: FAULT,
   /** Pods keep an old value of a Secret or ConfigMap that has lost the label with which it was watched. */
   RestartMissed: FAULT,
@@ -109,9 +114,16 @@ export const EFFECTS = {
   HeldByWindow: { ...HOLD, hold: "window" },
   /** Objects wait for a stack in `dependsOn`, whose change waits for a window. */
   HeldByDependencyWindow: { ...ROLLOUT, group: "on-hold", hold: "window" },
+  /** A skipped object lacks Git's last change. */
+  ChangeSkipped: { ...HOLD, ...NOT_LIVE, hold: "skip" },
   /** The rollout stays finished, so that dependent stacks and promotion go on. */
   ObjectsHeldAfterUpgrade: { ...HOLD, hold: "upgrade", notifies: "blocked" },
   Hotfixed: { ...HOLD, hold: "hotfix", promotion: "hotfix" },
+  PruneSkipped: { ...HOLD, ...UNPRUNED, hold: "unenforced", commitStatus: "pending" },
+  /** Like a hot-fix, an edit of a skipped object leaves the rollout finished. */
+  EditSkipped: { ...HOLD, hold: "unenforced" },
+  /** The stack is off, and differs from Git. Something else deploys it, so its dependents go on. */
+  StackOff: { ...HOLD, hold: "unenforced" },
   /** A hold keeps the orphan, as a rollback keeps objects with data. */
   PruneDeferred: { ...HOLD, ...UNPRUNED, notifies: "blocked" },
   ChildrenOnHold: { ...HOLD, group: "waiting" },

@@ -9,12 +9,13 @@ import type {
   StackStatus,
 } from "../documents/status-document.ts";
 import {
+  findCondition,
+  hasSkippedChange,
   hasUpgradeHold,
   isOpenDrift,
   isPruneHeldByUpgrade,
   isSettled,
   isTipRejected,
-  listMissedRestarts,
   withoutReady,
 } from "../documents/status-predicates.ts";
 import { EFFECTS, REASONS, type Reason } from "./effects.ts";
@@ -26,12 +27,13 @@ export function findReasons(status: StackStatus): ReadonlySet<Reason> {
     ...status.refusals.map(reasonOfError),
     ...findStackReasons(status),
     ...findObjectReasons(status),
+    ...findConditionReasons(status),
     ...findCheckReasons(status),
     ...findChildReasons(status),
   ]);
   const keepsOrphans = HOLDS_THAT_KEEP_ORPHANS.some((each) => reasons.has(each));
   for (const orphan of status.orphans) {
-    if (orphan.action !== "keep") reasons.add(reasonOfOrphan(orphan, status, keepsOrphans));
+    if (isPruneDue(orphan)) reasons.add(reasonOfOrphan(orphan, status, keepsOrphans));
   }
   // `drift` keeps the last round of a fight after it was reverted, so contested drift may be gone.
   const openDrift = status.drift.filter((each) => isOpenDrift(each) || each.action === "open");
@@ -73,7 +75,6 @@ function findStackReasons(status: StackStatus): readonly Reason[] {
     HeldByWindow: status.window !== undefined,
     Hotfixed: hotfixes?.some(({ edits = 0 }) => edits > 0),
     RepairedByHand: status.manualRepairs !== undefined,
-    RestartMissed: listMissedRestarts(status.objects).length > 0,
     Removed: status.removed,
     Unobserved: status.unobserved,
   });
@@ -88,6 +89,19 @@ function findCheckReasons({ checks, objects }: StackStatus): readonly Reason[] {
     HealthCheckPending:
       isPending &&
       withoutReady(objects).every((each) => each.mode === "observe" || isSettled(each)),
+  });
+}
+
+/** These apply even to an object that is ready or skipped. */
+function findConditionReasons({ objects }: StackStatus): readonly Reason[] {
+  const notable = withoutReady(objects);
+  if (notable.length === 0) return [];
+  return applicable({
+    ActionRequired: notable.some((each) => findRequiredAction(each) !== undefined),
+    VersionSkew: notable.some((each) => findCondition(each, "VersionSkew")),
+    RestartMissed: notable.some((each) => findCondition(each, "RestartMissed")),
+    ChangeSkipped: notable.some(hasSkippedChange),
+    StackOff: notable.some((each) => each.mode === "off" && findCondition(each, "Deferred")),
   });
 }
 
@@ -108,7 +122,6 @@ function findObjectReasons(status: StackStatus): readonly Reason[] {
     ...applicable({
       Stalled: unsettled.some(isStalled),
       Recovering: unsettled.some(isRecovering),
-      ActionRequired: unsettled.some((each) => findRequiredAction(each) !== undefined),
       HeldByDependencyWindow: waitsForWindow,
       ObjectsHeldAfterUpgrade: unsettled.some(hasUpgradeHold),
     }),
@@ -153,17 +166,26 @@ function findChildReasons({ children }: StackStatus): readonly Reason[] {
   });
 }
 
+function isPruneDue({ action, deferred }: OrphanStatus): boolean {
+  return action !== "keep" || deferred === true;
+}
+
 function reasonOfOrphan(orphan: OrphanStatus, status: StackStatus, keepsOrphans: boolean): Reason {
   if (orphan.action === "prune") return "Pruning";
   if (orphan.endsByItself === true) return "PruneWaiting";
   if (isPruneHeldByUpgrade(orphan)) return "ObjectsHeldAfterUpgrade";
   if (keepsOrphans || isHotfixed(orphan.id, status)) return "PruneDeferred";
+  if (orphan.deferred === true) return "PruneSkipped";
   return (status.otherAgent ?? status.suspendedInGit) === undefined ? "PruneHeld" : "PruneObserved";
 }
 
 function reasonOfDrift(drift: DriftStatus, status: StackStatus, isRollingOut: boolean): Reason {
   const { action, id } = drift;
   if (isHotfixed(id, status)) return "Hotfixed";
+  if (withoutReady(status.objects).some((each) => each.id === id && each.skip !== undefined)) {
+    return "EditSkipped";
+  }
+  if (drift.leftAtZero === true && drift.mode === undefined) return "ScaledToZero";
   if (action !== "open") return action === "observed" ? "DriftObserved" : "Drifted";
   // A held manifest stops every write of its object. One whose first write was rejected has no state to revert to.
   const cannotRevert = status.refusals.some(
@@ -188,7 +210,7 @@ function findUnlistedReasons(status: StackStatus, listed: ReadonlySet<Reason>): 
   const { orphans, reconciling, revision, rollout } = status;
   const isExplained = [...listed].some((each) => EFFECTS[each].rollout === rollout);
   return applicable({
-    Hotfixed: orphans.some(({ action, id }) => action !== "keep" && isHotfixed(id, status)),
+    Hotfixed: orphans.some((each) => isPruneDue(each) && isHotfixed(each.id, status)),
     NoRevision: revision === "",
     Reconciling: reconciling,
     NotRolledOut: rollout === "incomplete" && !isExplained,

@@ -36,8 +36,8 @@ describeReal("kubectl scale --replicas=0", () => {
       await runKubectl(["scale", "deployment/web", "--replicas=0", "-n", stack.namespace]);
       await passUntil(
         stack,
-        "it is listed, and in sync",
-        ({ drift, inSync }) => inSync && drift.some(({ leftAtZero }) => leftAtZero),
+        "it is listed, and out of sync",
+        ({ drift, inSync }) => !inSync && drift.some(({ leftAtZero }) => leftAtZero),
       );
       const { report, markdown } = await readReportBranch(stack);
       expect(summarizeEntries(report)).toEqual([

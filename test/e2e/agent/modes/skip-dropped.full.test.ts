@@ -22,7 +22,7 @@ describeReal("Skip with pruning", () => {
     expect(orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
       `keep: it is skipped, no changes are applied (label ${SKIP_LABEL}, set by kubectl-label)`,
     ]);
-    expect(inSync).toBe(true);
+    expect(inSync).toBe(false);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     await label(skyTarget(stack), `${SKIP_LABEL}-`);
     await untilWatchDelivers(stack, skyTarget(stack));

@@ -53,7 +53,7 @@ describeReal("Skip", () => {
     expect(requests.filter(({ verb }) => verb !== "watch").map(summarizeEntry)).toEqual([]);
 
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
-    expect([status.inSync, await colourOf(stack)]).toEqual([true, "red"]);
+    expect([status.inSync, await colourOf(stack)]).toEqual([false, "red"]);
     expect(skyStatus(stack)).toMatchObject({
       phase: "Skipped",
       action: "skip",
@@ -62,7 +62,9 @@ describeReal("Skip", () => {
     expect(conditionMessages(stack, "Skipped")).toEqual([
       `no changes are applied (label ${SKIP_LABEL}, set by kubectl-label)`,
     ]);
-    expect(conditionMessages(stack, "Drifted")).toContain("it differs from Git; it is skipped");
+    expect(conditionMessages(stack, "Deferred")).toEqual([
+      "Git's last change is not live, because it is skipped",
+    ]);
     // The skip label and annotation are not drift.
     expect(status.drift.map(({ path, action }) => `${path} ${action}`)).toEqual([
       "/data/colour skipped",

@@ -93,6 +93,12 @@ describeReal("the CRDs of a chart", () => {
     await stack.commit(chart("host"));
     await stack.sync();
     await admin().apply(crd("auth", "host"), { fieldManager: "kubectl", force: true });
+    const edited = await (await openTestStack({ reuseFrom: stack })).sync();
+    expect(edited).toMatchObject({
+      inSync: false,
+      rollout: "complete",
+      drift: [{ path: "/spec/versions", manager: "kubectl", action: "observed" }],
+    });
     await stack.commit(chart("host", "path"));
     const held = await (await openTestStack({ reuseFrom: stack })).sync();
     expect(held.inSync).toBe(false);

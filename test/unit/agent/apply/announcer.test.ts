@@ -252,14 +252,3 @@ test.for([100, 2_000, 8_000])(
     ]);
   },
 );
-
-test("the dependent's status names a skew for as long as it exists", async () => {
-  const agent = await runParentWithStatefulSets(childFiles("2.0.0"), { onFailure: {} });
-  await agent.hotfix("db/db");
-  await agent.setTag("db/db", "1.0.0");
-  expect(agent.statusOf("api")?.lints.map(({ what }) => what)).toEqual([
-    "version skew: StatefulSet.apps/api/api runs 2.0.0, but its dependency StatefulSet.apps/db/db runs 1.0.0. Upgrade the dependency, or downgrade the dependent",
-  ]);
-  await agent.setTag("db/db", "2.0.0");
-  expect(agent.statusOf("api")?.lints).toEqual([]);
-});

@@ -1,10 +1,12 @@
 import { describe, expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
 import { toReportedStack } from "../../../../src/core/release/promotion/status-entries.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { actOnPage } from "../../../support/cli/page-actions.ts";
 
@@ -64,6 +66,68 @@ test("a manual stack waits for approval, and tells its team once for each conten
   await agent.wait();
   expect(agent.statusOf("web")?.inSync).toBe(true);
   expect(agent.statusOf("web")).not.toHaveProperty("approval");
+});
+
+describe("an approval that would not be applied is neither stored nor recorded", () => {
+  type Agent = Awaited<ReturnType<typeof run>>;
+  const OBSTACLES: readonly [string, (agent: Agent) => unknown][] = [
+    [
+      "Git is down",
+      (agent) => (agent.repository("prod").error = new SourceError("unreachable", "HTTP 500")),
+    ],
+    [
+      "the commit is invalid",
+      (agent) => agent.commit({ "web/a.yaml": "{ apiVersion: v1, kind: ConfigMap }" }),
+    ],
+    [
+      "the stack is rolled back",
+      (agent) => requestRollback(agent.cluster, "web", agent.clock.now()),
+    ],
+  ];
+  async function runWith(obstruct: (agent: Agent) => unknown) {
+    const agent = await run();
+    for (const version of ["2", "3"]) {
+      await agent.approve();
+      await agent.deploy(webFiles(version));
+    }
+    obstruct(agent);
+    await agent.wait();
+    const actions = stateText(agent.cluster, "web", "actions");
+    function expectNoApproval(): void {
+      expect(stateText(agent.cluster, "web", "requestedSync")).toBe("");
+      expect(stateText(agent.cluster, "web", "actions")).toBe(actions);
+    }
+    return { ...agent, expectNoApproval };
+  }
+
+  test.each(OBSTACLES)("on the page, if %s", async (_, obstruct) => {
+    const agent = await runWith(obstruct);
+    expect((await agent.approve()).outcome).toBe("refused");
+    agent.expectNoApproval();
+  });
+
+  test.each(OBSTACLES)("from a command, if %s", async (_, obstruct) => {
+    const agent = await runWith(obstruct);
+    const { outcome } = await actOnPage(agent, { stack: "web", verb: "sync", command: {} });
+    expect(outcome).not.toBe("done");
+    agent.expectNoApproval();
+  });
+});
+
+test("a command's approval in a closed window is applied when that opens", async () => {
+  const agent = await run({
+    ...MANUAL,
+    windows: [{ kind: "deny", schedule: "20 0 * * *", duration: "10m" }],
+  });
+  await agent.approve();
+  await agent.wait(300_000);
+  await agent.deploy(webFiles("2"));
+  expect(agent.statusOf("web")?.window).toBeDefined();
+  expect((await actOnPage(agent, { stack: "web", verb: "sync", command: {} })).outcome).toBe(
+    "done",
+  );
+  await agent.wait(700_000);
+  expect(agent.valueOf("shop/web")).toBe("2");
 });
 
 test("a manual stack that is only unhealthy, or is suspended, waits for no approval", async () => {

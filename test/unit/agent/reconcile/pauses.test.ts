@@ -51,11 +51,11 @@ const PAUSES: Record<string, (agent: Agent) => Promise<unknown>> = {
 test.each([
   ["suspend", ["in sync at first"]],
   ["observe", ["in sync at first"]],
-  ["off", ["in sync at first", "in sync after an edit", "in sync after a commit"]],
+  ["off", ["in sync at first"]],
   ["manual", ["in sync at first"]],
   ["selfHeal", ["in sync at first", "applies", "prunes"]],
   ["window", ["in sync at first", "reverts", "in sync after an edit"]],
-  ["skip", ["in sync at first", "in sync after an edit", "in sync after a commit"]],
+  ["skip", ["in sync at first"]],
   ["hotfix", ["in sync at first", "applies"]],
   ["rollback", ["reverts", "applies", "prunes", "in sync after a commit"]],
   ["upgrade", ["reverts", "applies", "prunes", "in sync after a commit"]],

@@ -143,6 +143,11 @@ describe("the switch from Flux", () => {
   test.each([
     [{ approval: { commit: "a" }, rollout: "incomplete" }, "done", false],
     [{ problems: [{ where: "", what: "", expected: "" }] }, "done", true],
+    [
+      { drift: [{ id: "a", class: "changed", action: "observed", leftAtZero: true }] },
+      "done",
+      false,
+    ],
     [{ reconciling: true }, "wait", undefined],
   ] as const)("with a stack that has %j: %s", (status, kind, hasFailed) => {
     const world = openFlux();

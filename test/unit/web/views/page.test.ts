@@ -252,7 +252,7 @@ test.each([
   ["observed", "drift"],
   ["reverted", "good"],
   ["ignored", "quiet"],
-  ["skipped", "quiet"],
+  ["skipped", "drift"],
   ["failed", "bad"],
   ["contested", "bad"],
 ])("drift with the action %j is coloured as %j", (action, tone) => {

@@ -3,8 +3,11 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { withoutCrdCopies } from "../../../../../src/core/manifests/parsing/crd-copies.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../../src/core/model/object/live-object.ts";
+import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
 import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
+import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { passResultOf } from "../../../../support/plan/plan-builder.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
@@ -50,15 +53,24 @@ function editedTo({ body }: Manifest, revision?: string) {
   });
 }
 
-/** The CRD's action, plus `marked` if the write sets the shared annotation, and `warned` for a warning. */
+/**
+ * The CRD's action, plus `marked` if the write sets the shared annotation, `warned` for a warning, and `drifted`
+ * for drift that stays.
+ */
 function outcomeOf(options: SnapshotOptions): string {
   const { objects, warnings } = planWithQueryResults(
     snapshotOf({ before: [crdWithTwoVersions], ...options }),
   ).plan;
-  const [{ action, step }] = objects;
+  const [{ action, drifts, step }] = objects;
   const setsSharedAnnotation =
     step !== undefined && annotationOf(step.desired, SHARED_ANNOTATION) !== undefined;
-  return [action, setsSharedAnnotation && "marked", warnings.length > 0 && "warned"]
+  const isDrifted = drifts.some((each) => each.action === "observed");
+  return [
+    action,
+    setsSharedAnnotation && "marked",
+    warnings.length > 0 && "warned",
+    isDrifted && "drifted",
+  ]
     .filter(Boolean)
     .join(" ");
 }
@@ -91,7 +103,7 @@ test.each<[string, string, SnapshotOptions]>([
   ],
   [
     "our CRD that someone upgraded",
-    "keep warned",
+    "keep drifted",
     { git: [crdWithTwoVersions], live: [editedTo(crdWithThreeVersions, NEW_COMMIT)] },
   ],
   [
@@ -161,7 +173,8 @@ const [a, b, c] = [{ a: { type: "string" } }, { b: { type: "string" } }, { c: { 
 
 // Columns: the case, the outcome, who wrote the live schema, and the fields as applied, in Git and live.
 test.each<[string, string, string, JsonObject, JsonObject, JsonObject]>([
-  ["no change in Git", "keep warned", "kubectl-edit", a, a, { ...a, ...c }],
+  ["no change in Git", "keep drifted", "kubectl-edit", a, a, { ...a, ...c }],
+  ["no change in Git, and a newer copy", "keep warned", "helm", a, a, a],
   ["a new field", "hold", "kubectl-edit", a, { ...a, ...b }, { ...a, ...c }],
   ["a new field that another owner lacks", "hold", "helm", a, { ...a, ...b }, { ...a, ...c }],
   ["a new field that is live", "keep warned", "helm", a, { ...a, ...b }, { ...a, ...b, ...c }],
@@ -188,6 +201,31 @@ test.each<[string, string, string, JsonObject, JsonObject, JsonObject]>([
   const spec = crdWith({ ...fields, ...(manager === "helm" && c) }).body["spec"];
   const live = editObject(appliedAt(crdWith(before)), manager, { spec });
   expect(outcomeOf({ before: [crdWith(before)], git: [crdWith(git)], live: [live] })).toBe(outcome);
+});
+
+const IGNORE_VERSIONS = {
+  kinds: [],
+  names: [],
+  manager: undefined,
+  untilMs: undefined,
+  path: "/spec/versions",
+};
+const editedSharedCrd = editObject(markedAsShared, "kubectl-edit", {
+  spec: crdWithThreeVersions.body["spec"],
+});
+
+test.each<[string, Partial<SnapshotOptions>, string[]]>([
+  ["our CRD needs a person", {}, ["ActionRequired", "DriftObserved"]],
+  ["someone else's CRD changes nothing", { live: [editedSharedCrd] }, []],
+  ["an ignored field changes nothing", { rules: { ignore: [IGNORE_VERSIONS] } }, []],
+])("an edit that widens %s", (_, options, reasons) => {
+  const git = [crdWithTwoVersions];
+  const live = [editedTo(crdWithThreeVersions, NEW_COMMIT)];
+  const snapshot = snapshotOf({ before: git, git, live, ...options });
+  const { plan } = planWithQueryResults(snapshot);
+  const verdict = assess(summarizePass(passResultOf(plan)).status);
+  // The fake CRD has no status, and so is never established.
+  expect(verdict.reasons.filter((each) => each !== "RollingOut")).toEqual(reasons);
 });
 
 test("a held upgrade is not replaced by a revert that would remove a version of the CRD", () => {

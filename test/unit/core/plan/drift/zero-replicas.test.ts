@@ -71,7 +71,7 @@ test.each<[string, Row, string]>([
       rule: expect.stringContaining(reason),
     },
   ]);
-  expect(drift.some(isOpenDrift)).toBe(false);
+  expect(drift.some(isOpenDrift)).toBe(true);
   expect(proposalCandidates.map(({ action }) => action)).toEqual(["ignored"]);
 });
 

@@ -57,9 +57,9 @@ describe("the mode of a stack", () => {
     {
       mode: "off",
       lines: [
-        "skip ConfigMap/shop/a [Skipped]",
-        "skip ConfigMap/shop/b [Skipped]",
-        "skip ConfigMap/shop/c [Skipped]",
+        "skip ConfigMap/shop/a: Deferred [Skipped]",
+        "skip ConfigMap/shop/b: Deferred [Skipped]",
+        "skip ConfigMap/shop/c: Deferred [Skipped]",
       ],
     },
   ])("the plan in mode $mode for a change, drift and a missing object", ({ mode, lines }) => {

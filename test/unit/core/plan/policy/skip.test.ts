@@ -81,10 +81,10 @@ describe("a skipped object", () => {
     const { lines, plan } = planWithQueryResults(
       snapshotOf({ git: [settings("2")], before: git, live }),
     );
-    expect(lines).toEqual(["skip ConfigMap/shop/a: Skipped [Skipped]"]);
+    expect(lines).toEqual(["skip ConfigMap/shop/a: Deferred + Skipped [Skipped]"]);
     expect(plan.objects[0]?.conditions[0]).toEqual({
-      type: "Drifted",
-      message: "it differs from Git; it is skipped",
+      type: "Deferred",
+      message: "Git's last change is not live, because it is skipped",
     });
   });
 });

@@ -7,6 +7,7 @@ import { fingerprintProgress } from "../../../../../src/core/rollout/health/prog
 import { assessScriptResult } from "../../../../../src/core/rollout/health/script.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { billingStack, listsOf } from "../../../../support/plan/other-stack-builder.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
 import { contextOf } from "../../../../support/plan/query-results.ts";
 import {
@@ -61,6 +62,13 @@ interface Scenario {
   readonly isPending?: boolean;
   readonly annotations?: Record<string, string>;
   readonly isRolloutUnknown?: boolean;
+  /** Other objects of this stack, and of another one. */
+  readonly siblings?: readonly RolloutStatus[];
+  readonly foreign?: readonly RolloutStatus[];
+}
+
+function byKey(rollouts: readonly RolloutStatus[]) {
+  return new Map(rollouts.map((each) => [keyOf(each.object), each]));
 }
 
 /** The phase of an applied object with this rollout status. */
@@ -79,10 +87,10 @@ function phaseOf(scenario: Scenario): PhaseDecision {
     live: [object],
     history: historyOf({ [key]: { appliedRevision, ...scenario.history } }),
   });
-  const rollouts = new Map(
-    scenario.isRolloutUnknown === true ? [] : [[key, scenario.rollout] as const],
-  );
-  const context = contextOf({ ...snapshot, rollouts });
+  const { foreign = [], rollout, siblings = [] } = scenario;
+  const rollouts = byKey(scenario.isRolloutUnknown === true ? [] : [rollout, ...siblings]);
+  const otherStacks = listsOf([billingStack({ rollouts: byKey(foreign) })]);
+  const context = contextOf({ ...snapshot, otherStacks, rollouts });
   const objectState = context.states.get(key);
   if (objectState === undefined) throw new Error(`no state for ${key}`);
   return choosePhase(objectState, { ...NOTHING_DECIDED, ...scenario.decision }, context);
@@ -248,6 +256,51 @@ describe("the phase that follows from the rollout", () => {
   test("a rollout is requeued at the stack's progress deadline", () => {
     const { requeueAtMs } = phaseOf({ rollout: unfinishedRollout });
     expect(requeueAtMs).toBe(NOW_MS + DEADLINE_MS);
+  });
+});
+
+function other(kind: string, status: string): readonly RolloutStatus[] {
+  return [rolloutStatusOf(liveObject(`${kind}.sea.example/shop/y`, `status: ${status}`))];
+}
+
+describe("a custom resource to which no controller has written a status", () => {
+  const withStorage = rolloutStatusOf(
+    liveObject("Boat.sea.example/shop/x", "spec: {storage: 1Gi}"),
+  );
+  function phaseAfter(seconds: number, fields: Partial<Scenario>): PhaseDecision {
+    const { rollout = withoutStatus } = fields;
+    return phaseOf({ ...fields, rollout, history: withoutProgressFor(rollout, seconds) });
+  }
+
+  test.each<[string, Partial<Scenario>]>([
+    ["it asks for storage", { rollout: withStorage }],
+    ["another of its kind reports its health", { siblings: other("Boat", "{phase: Ready}") }],
+    ["one in another stack does", { foreign: other("Boat", "{phase: Ready}") }],
+  ])("stays unready, and stalls at the deadline, if %s", (_, fields) => {
+    expect(phaseAfter(61, fields).phase).toBe("ApplyingChanges");
+    expect(phaseAfter(600, fields)).toMatchObject({
+      phase: "Stalled",
+      cause: { message: expect.stringContaining("check that its controller is running") },
+    });
+  });
+
+  test.each<[string, Partial<Scenario>]>([
+    ["no other of its kind has a status", { siblings: other("Boat", "{}") }],
+    ["the others' status says nothing of health", { siblings: other("Boat", "{notes: [a]}") }],
+    ["only another kind has one", { foreign: other("Boats", "{phase: Ready}") }],
+  ])("counts as ready, and says so, if %s", (_, fields) => {
+    expect(phaseAfter(600, fields)).toMatchObject({
+      phase: "Ready",
+      conditions: [{ message: expect.stringContaining("counts as ready") }],
+    });
+  });
+
+  test("stays ready when another of its kind gets a status later", () => {
+    const { progress } = phaseAfter(600, {});
+    const siblings = other("Boat", "{phase: Ready}");
+    expect(phaseOf({ rollout: withoutStatus, siblings, history: { progress } }).phase).toBe(
+      "Ready",
+    );
   });
 });
 

@@ -28,10 +28,7 @@ const rows: readonly (readonly [DriftOverrides, outcome: string])[] = [
     { class: "coowned", action: "ignored" },
     "harmless: not reverted: a rule allows this field manager",
   ],
-  [
-    { action: "skipped" },
-    "harmless: not reverted: no changes are applied (label a/skip, set by anna)",
-  ],
+  [{ action: "skipped" }, "open: not reverted: no changes are applied (label a/skip, set by anna)"],
   [
     { manager: "ancient-changes", attribution: "unknown", action: "observed" },
     "open: not reverted: this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway",

@@ -76,8 +76,13 @@ test.each([
   ["a missing ServiceAccount", failing(NO_ACCOUNT), "add the ServiceAccount"],
   [
     "a skipped change",
-    { objects: [skipped("Drifted")] },
+    { objects: [skipped("Deferred")] },
     "Job/shop/job differs from Git, but is skipped",
+  ],
+  [
+    "a workload at zero",
+    { drift: [driftStatus(JOB.id, { action: "observed", leftAtZero: true })] },
+    "scale Job/shop/job up again",
   ],
   ["a bad command", failing({ lastExit: { reason: "StartError" } }), "container's command"],
   [
