@@ -2,6 +2,7 @@
 // data is still under the name or in the namespace of a predecessor.
 
 import type { Manifest } from "../../manifests/manifest.ts";
+import { ownersOf } from "../../model/object/claim-owners.ts";
 import { claimNameOf } from "../../model/object/claim-templates.ts";
 import { type Json, type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -56,7 +57,10 @@ export function findLostClaims(
   const { id, body } = item.manifest;
   const earlier = use.claims.map(([name, volume]) => ({ name, volume }));
   function isGone({ name }: EarlierClaim): boolean {
-    return typeof reader.findClaim(id.namespace, name) !== "object";
+    const claim = reader.findClaim(id.namespace, name);
+    if (typeof claim !== "object") return true;
+    // The garbage collector is about to delete a claim that the missing object owned.
+    return ownersOf(claim).some((owner) => owner.kind === id.kind && owner.name === id.name);
   }
   // An operator replaces single claims, and fills them from the others.
   if (!isBuiltInKind(body)) {

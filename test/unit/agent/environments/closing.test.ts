@@ -266,3 +266,13 @@ describe("even with deleteClaims, data needs a confirmation", () => {
     expect(agent.has(DB)).toBe(isHeld);
   });
 });
+
+test("a deleted database of an open pull request starts empty unasked", async () => {
+  const agent = await run([database()]);
+  const claim = agent.cluster.objects.get(keyFrom(CLAIM));
+  agent.cluster.put({ ...claim, spec: { volumeName: "disk" }, status: { phase: "Bound" } });
+  await agent.clock.advance(10_000);
+  for (const id of [CLAIM, DB]) agent.cluster.remove(id);
+  await agent.clock.advance(10_000);
+  expect(agent.has(DB)).toBe(true);
+});

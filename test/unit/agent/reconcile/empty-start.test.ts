@@ -193,6 +193,17 @@ test("a deleted StatefulSet whose claims are still there is restored", async () 
   expect(agent.has(DB)).toBe(true);
 });
 
+test("a deleted StatefulSet is held if its claim is about to be deleted with it", async () => {
+  const agent = await run([statefulSet("db")]);
+  const owner = { apiVersion: "apps/v1", kind: "StatefulSet", name: "db" };
+  const ownerReferences = [{ ...owner, uid: uidOf(live(agent, DB)) }];
+  const owned = live(agent, "PersistentVolumeClaim/app/data-db-0");
+  agent.cluster.put({ ...owned, metadata: { ...objectAt(owned, "metadata"), ownerReferences } });
+  agent.cluster.remove(DB);
+  await agent.settle();
+  expect(agent.reason()).toBe("DataLost");
+});
+
 test("a deleted claim is restored once Git names a snapshot for it", async () => {
   const agent = await run([claim("data")]);
   await agent.deleteNamespace();
