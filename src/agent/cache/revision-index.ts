@@ -24,7 +24,7 @@ import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import {
   findConfigSources,
   findOperatorSources,
-  isFollowedByDefault,
+  isReportedByDefault,
 } from "../../core/rollout/restart/sources.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, kindKeyOf, selectionKey } from "../runtime/selections.ts";
@@ -57,7 +57,7 @@ interface Reference {
   readonly id: ObjectId;
   /** Whether the referring object opts in to restarts, regardless of the source's labels. */
   readonly isOptedIn: boolean;
-  /** Another stack's commit to it restarts the pods, and any other change is reported. */
+  /** Its changes matter without an opt-in: they restart the pods, or are reported. */
   readonly isFollowed: boolean;
 }
 
@@ -140,6 +140,6 @@ function findReferences(
   return [...podSources, ...findOperatorSources(manifest, associations)].map((source) => ({
     id: configSourceId(source, id.namespace),
     isOptedIn: restartSetting === "on",
-    isFollowed: isFollowedByDefault(source, restarts),
+    isFollowed: isReportedByDefault(source, restarts),
   }));
 }

@@ -135,7 +135,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   },
   OldValue: {
     cause:
-      "A Secret or ConfigMap has [changed outside Git](../concepts/restarts.md#changes-outside-git) since a pod read it.",
+      "A Secret or ConfigMap that is [not watched](../concepts/restarts.md#changes-outside-git) has changed since a pod read it.",
     nextStep: "Run `lockstep restart`, or label the object with `lockstep.dev/watched-by`.",
   },
   RestartsSlowed: {

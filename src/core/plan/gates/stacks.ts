@@ -20,12 +20,13 @@ export function findStackBlockers(
 }
 
 /**
- * The stacks of `dependsOn` that hold the object's change. A restart is not a change from Git, and
- * does not wait for them.
+ * The stacks of `dependsOn` that hold the object's change. A restart waits for them only if a commit
+ * has caused it.
  */
 export function findStackBlockersOfChange(
   { ref, restart }: ObjectState,
   context: PlanContext,
 ): Queried<readonly Blocker[]> {
-  return restart.isDue && restart.isRestartOnly ? NO_BLOCKERS : findStackBlockers(ref, context);
+  const isFromGit = restart.isFromCommit || !(restart.isDue && restart.isRestartOnly);
+  return isFromGit ? findStackBlockers(ref, context) : NO_BLOCKERS;
 }

@@ -30,6 +30,10 @@ export function observeReads(
 ): { readonly source: ConfigSource; readonly reads: SourceReads | undefined } {
   const { digest, memos, rules, sources } = context.snapshot;
   const { slot, state } = source;
+  // What happens while another tool deploys the workload is no reason to restart it at a take-over.
+  if (item.mode.mode !== "enforce" && item.lastApplied.kind === "none") {
+    return { source, reads: undefined };
+  }
   const { mark, before, isTracked } = recall(source, item, marks);
   const workload = observeWorkload(item, before !== undefined, context);
   const isVisible = state.kind === "present" || (state.kind === "absent" && source.isOptional);

@@ -17,7 +17,11 @@ import {
   configSourceId,
   listKey,
 } from "../../rollout/restart/source-view.ts";
-import { isFollowedByDefault, type UsedConfigSource } from "../../rollout/restart/sources.ts";
+import {
+  isFollowedByDefault,
+  isReportedByDefault,
+  type UsedConfigSource,
+} from "../../rollout/restart/sources.ts";
 import type { LostSource } from "../../rollout/restart/warnings.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -198,15 +202,18 @@ function stateOfObject(
   const { item, usedSource } = consumer;
   const watched = { kind: "present", object, isLive, readKeys: usedSource.readKeys } as const;
   if (triggersRestarts(object, item, context)) return watched;
-  const isFollowed =
-    isFollowedByDefault(usedSource, context.snapshot.rules.restarts) &&
-    !isRolledOutByOperator(object, item, context);
-  const followed = { ...watched, readKeys: usedSource.startKeys };
-  const committed = isFollowed ? findCommitted(followed, isLive, context) : undefined;
-  if (committed !== undefined) return { ...followed, committed };
+  const { restarts } = context.snapshot.rules;
+  const isByDefault = !isRolledOutByOperator(object, item, context);
+  if (isByDefault && isFollowedByDefault(usedSource, restarts)) {
+    const followed = { ...watched, readKeys: usedSource.startKeys };
+    const committed = findCommitted(followed, isLive, context);
+    if (committed !== undefined) return { ...followed, committed };
+  }
   if (labelOf(object, CONTROL_KEYS.watchedBy) === WATCH_OFF) return { kind: "unwatched" };
   if (hadLabel(consumer)) return { ...watched, hasLostLabel: true };
-  return isFollowed ? { ...followed, isOnlyReported: true } : { kind: "unwatched" };
+  return isByDefault && isReportedByDefault(usedSource, restarts)
+    ? { ...watched, readKeys: usedSource.keptKeys, isOnlyReported: true }
+    : { kind: "unwatched" };
 }
 
 /**

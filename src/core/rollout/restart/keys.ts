@@ -42,6 +42,22 @@ export function findStartReferences(podSpec: JsonObject): readonly KeyReference[
   return [...findConfigReferences({ containers }), ...mounted];
 }
 
+/** The volumes that only init containers mount, which have ended before the kubelet updates them. */
+export function findInitReferences(podSpec: JsonObject): readonly KeyReference[] {
+  const initContainers = listAt(podSpec, "initContainers");
+  const sidecars = initContainers.filter((each) => textAt(each, "restartPolicy") === "Always");
+  const names = listMountedVolumes(initContainers).difference(
+    listMountedVolumes([...sidecars, ...listAt(podSpec, "containers")]),
+  );
+  const volumes = listAt(podSpec, "volumes").filter((each) => names.has(textAt(each, "name")));
+  return findConfigReferences({ volumes });
+}
+
+function listMountedVolumes(containers: readonly Json[]): ReadonlySet<string | undefined> {
+  const mounts = containers.flatMap((each) => listAt(each, "volumeMounts"));
+  return new Set(mounts.map((mount) => textAt(mount, "name")));
+}
+
 function listProjections(
   volume: Json,
 ): readonly { readonly kind: KeyReference["kind"]; readonly projection: Json | undefined }[] {

@@ -5,7 +5,13 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import type { Association, AssociationIndex } from "../graph/associations/association-index.ts";
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
 import { findFieldReferences } from "../references/field-references.ts";
-import { findStartReferences, type KeyReference, type ReadKeys, unionOfKeys } from "./keys.ts";
+import {
+  findInitReferences,
+  findStartReferences,
+  type KeyReference,
+  type ReadKeys,
+  unionOfKeys,
+} from "./keys.ts";
 import type { RestartRules } from "./rules.ts";
 
 /** A Secret or ConfigMap that a workload uses. It combines all references to that object. */
@@ -18,6 +24,8 @@ export interface UsedConfigSource {
   readonly readKeys: ReadKeys;
   /** The keys that a container reads only when it starts. */
   readonly startKeys: ReadKeys;
+  /** The keys of which a pod keeps the old value: `startKeys`, and the volumes of its init containers. */
+  readonly keptKeys: ReadKeys;
   /**
    * Lockstep only labels the custom resource with this object's uid, and leaves restarts to the
    * operator.
@@ -54,14 +62,17 @@ export function findAllConfigSources(
   );
   const bySource = Map.groupBy(references, sourceOf);
   const atStart = Map.groupBy(findStartReferences(spec), sourceOf);
+  const inInit = Map.groupBy(findInitReferences(spec), sourceOf);
   return uniqueBy(references, sourceOf).map((first) => {
     const all = bySource.get(sourceOf(first)) ?? [];
+    const [start = [], init = []] = [atStart, inInit].map((each) => each.get(sourceOf(first)));
     return {
       kind: first.kind,
       name: first.name,
       isOptional: all.every(({ isOptional }) => isOptional),
       readKeys: unionOfKeys(all),
-      startKeys: unionOfKeys(atStart.get(sourceOf(first)) ?? []),
+      startKeys: unionOfKeys(start),
+      keptKeys: unionOfKeys([...start, ...init]),
     };
   });
 }
@@ -70,12 +81,20 @@ function sourceOf({ kind, name }: KeyReference): string {
   return `${kind}/${name}`;
 }
 
-/** Whether pods keep a value of the source until they restart, and `secrets.watch` follows such values. */
+/** Whether a commit to the source restarts the pods without an opt-in. */
 export function isFollowedByDefault(
   { startKeys }: UsedConfigSource,
   { watch }: Pick<RestartRules, "watch">,
 ): boolean {
   return watch === "commits" && startKeys?.length !== 0;
+}
+
+/** Whether the status names pods that keep an old value of the source. */
+export function isReportedByDefault(
+  { keptKeys }: UsedConfigSource,
+  { watch }: Pick<RestartRules, "watch">,
+): boolean {
+  return watch === "commits" && keptKeys?.length !== 0;
 }
 
 /**
@@ -112,6 +131,7 @@ export function findOperatorSources(
       isOptional: false,
       readKeys: undefined,
       startKeys: [],
+      keptKeys: [],
       isLabelOnly: true,
     }));
 }

@@ -19,7 +19,8 @@ const POLL_MS = 2_000;
 export function checkTargetStacks(subject: GateSubject): ApplyCheck {
   const { item, write, edges, context } = subject;
   const { snapshot, states } = context;
-  const isFromGit = write.kind === "change" && !isRestartOnlyWrite(subject);
+  const isFromGit =
+    write.kind === "change" && (item.restart.isFromCommit || !isRestartOnlyWrite(subject));
   if (!isFromGit || snapshot.isRollback === true) return PASS;
   const answers = edges.targets.flatMap((target) => {
     const { edge, endpoint } = target;

@@ -117,6 +117,20 @@ test("an optional key that appears or goes is a change, and another key is not",
   expect(counts).toEqual([0, 1, 1, 2]);
 });
 
+test.each([
+  ["containers", false],
+  ["initContainers", true],
+])(
+  "a commit to a whole volume of %s restarts nothing, and leaves an old value: %s",
+  async (list, isOld) => {
+    const pod = mount("mountPath: /app").replace("containers", list);
+    const stack = await open(pod);
+    await stack.commit(app({ a: "2" }), web(pod));
+    expect(stack.rollouts()).toBe(0);
+    expect(stack.condition("OldValue") !== "").toBe(isOld);
+  },
+);
+
 test("a new workload has the pod template that is in Git", async () => {
   const stack = await open();
   expect(objectAt(stack.live(WEB), "spec", "template", "metadata", "annotations")).toBeUndefined();
