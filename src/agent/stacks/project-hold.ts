@@ -3,10 +3,7 @@ import { createStackWait } from "../../core/plan/stacks/rollout.ts";
 import type { ProjectRelatives, ProjectWait } from "../children/project-relatives.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/**
- * How long a new stack waits for a parent that may declare the Argo CD AppProject `default`, and for a
- * stack whose data may be moving to it.
- */
+/** How long a stack counts as new, and so waits for relatives that start with it. */
 const START_WAIT_MS = 120_000;
 
 const EXPLANATIONS: Readonly<Record<ProjectWait["cause"], string>> = {
@@ -26,6 +23,8 @@ export class ProjectHold {
   readonly #startedAtMs: number;
   /** Whether the newest plan was held. */
   #wasHeld: boolean | undefined;
+  /** Until the stack is first admitted, it waits for starting relatives, however long they take. */
+  #wasAdmitted = false;
 
   constructor(setup: StackSetup, relatives: ProjectRelatives) {
     this.#setup = setup;
@@ -38,7 +37,7 @@ export class ProjectHold {
   }
 
   get wait(): ProjectWait | undefined {
-    return this.#relatives.findWait(this.#setup.config, this.isStarting);
+    return this.#relatives.findWait(this.#setup.config, this.#awaitsStartingRelatives);
   }
 
   /** Whether the newest plan, or else the first, is held. */
@@ -53,12 +52,19 @@ export class ProjectHold {
 
   /** See `ProjectRelatives.check`. */
   check(): ProjectWait | undefined {
-    return this.#relatives.check(this.#setup.config, this.isStarting);
+    const wait = this.#relatives.check(this.#setup.config, this.#awaitsStartingRelatives);
+    this.#wasAdmitted ||= wait === undefined;
+    return wait;
   }
 
   beginPass(isRollback: boolean): readonly StackWait[] {
     const wait = isRollback ? undefined : this.check();
     this.#wasHeld = wait !== undefined;
     return wait ? [createStackWait(wait.stack, "NotObserved", EXPLANATIONS[wait.cause])] : [];
+  }
+
+  /** A stack that has just started may be admitted before a later commit adds a relative. */
+  get #awaitsStartingRelatives(): boolean {
+    return this.isStarting || !this.#wasAdmitted;
   }
 }

@@ -21,7 +21,7 @@ const NO_CONFIG_MAPS = argoObject("AppProject", "default", {
   namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }],
 });
 
-/** Runs a parent whose child `slow` does not start. */
+/** Runs a parent whose child `slow` does not start until `start` fires. */
 async function runWithSlowChild(files: Record<string, string>, source: JsonObject = {}) {
   const agent = await runArgoParent({});
   const start = new Trigger();
@@ -29,7 +29,7 @@ async function runWithSlowChild(files: Record<string, string>, source: JsonObjec
   onTestFinished(() => start.fire());
   const slow = application("slow", { source: { ...REPOSITORY, path: "slow", ...source } });
   await agent.push({ "clusters/prod/slow.yaml": slow, ...files });
-  return agent;
+  return { ...agent, start };
 }
 
 test("an Application does not wait for a starting sibling whose files declare nothing", async () => {
@@ -51,6 +51,23 @@ test.each<[string, Record<string, string>, JsonObject?]>([
   const agent = await runWithSlowChild({ ...WEB, ...PLAIN, ...files }, source);
   expect(agent.statusText("web")).toContain("AppProject");
   expect(agent.values()).toEqual({});
+});
+
+test("an Application waits for as long as a sibling with a chart is starting, and names it", async () => {
+  const agent = await runWithSlowChild({ ...WEB, "slow/Chart.yaml": "name: a" });
+  await agent.clock.advance(300_000);
+  expect(agent.values()).toEqual({});
+  expect(agent.statusText("web")).toMatch(/slow.*is starting/);
+  agent.start.fire();
+  await agent.clock.advance(60_000);
+  expect(agent.values()).toMatchObject({ web: "1" });
+});
+
+test("a running Application does not wait for a new sibling with a chart", async () => {
+  const agent = await runWithSlowChild({ ...WEB, ...PLAIN });
+  await agent.clock.advance(150_000);
+  await agent.push({ "slow/Chart.yaml": "name: a", "web/a.yaml": configMapText("web", "2") });
+  expect(agent.values()).toEqual({ web: "2" });
 });
 
 test("a project that a starting sibling gets with a later commit holds from the first write", async () => {

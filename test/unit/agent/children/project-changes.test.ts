@@ -141,22 +141,23 @@ test.each<[string, JsonObject]>([
   expect(agent.values()).toEqual({ web: "1" });
 });
 
-test.each([
-  ["default", {}],
-  ["other", { web: "2" }],
-])("after a restart, an unread sibling with the project %s leaves %j", async (name, changed) => {
-  const agent = await runWithSlowSibling({ ...WEB, "slow/p.yaml": project({}, name) });
-  const start = new Trigger();
-  agent.hooks.onOpen = async (each) => (each === "slow" ? start.wait() : undefined);
-  onTestFinished(() => start.fire());
-  await agent.restart({ "web/a.yaml": configMapText("web", "2") });
-  await agent.clock.advance(180_000);
-  expect(agent.values()).toEqual({ web: "1", ...changed });
-  agent.hooks.onOpen = () => undefined;
-  start.fire();
-  await agent.clock.advance(30_000);
-  expect(agent.values()).toEqual({ web: "2" });
-});
+// It may start with a stored revision, whose projects its files do not show.
+test.each(["default", "other"])(
+  "after a restart, an unread sibling with the project %s holds changes until it has started",
+  async (name) => {
+    const agent = await runWithSlowSibling({ ...WEB, "slow/p.yaml": project({}, name) });
+    const start = new Trigger();
+    agent.hooks.onOpen = async (each) => (each === "slow" ? start.wait() : undefined);
+    onTestFinished(() => start.fire());
+    await agent.restart({ "web/a.yaml": configMapText("web", "2") });
+    await agent.clock.advance(180_000);
+    expect(agent.values()).toEqual({ web: "1" });
+    agent.hooks.onOpen = () => undefined;
+    start.fire();
+    await agent.clock.advance(30_000);
+    expect(agent.values()).toEqual({ web: "2" });
+  },
+);
 
 const APPS = {
   "slow/p.yaml": project(onlyIn("argocd", "shop", "team")),
