@@ -1,6 +1,7 @@
 import type { Declarations } from "../../core/config/children/declarations.ts";
 import {
   haveSameLocation,
+  holdNewSettings,
   listChangedChildren,
   listRelocatedChildren,
   overlayDeclarations,
@@ -125,10 +126,14 @@ async function findNewest(
     return { newest: tipDeclarations, unread: [] };
   }
   const own = (await readFallback(source, isNewRollback && !given.declarations))?.declarations;
-  const earlier = given.declarations ?? (own && withUnreadChildren(own, new Set(stored?.newer)));
-  const newest = overlayDeclarations(earlier, tipDeclarations);
+  const newer = stored?.newer ?? [];
+  const earlier = given.declarations ?? (own && withUnreadChildren(own, new Set(newer)));
+  const readable = overlayDeclarations(earlier, tipDeclarations);
+  const isFrozen = source.pins.isCalendarClosed && !isNewRollback;
+  const newest =
+    readable && isFrozen ? holdNewSettings(readable, [given.declarations, own], newer) : readable;
   const names = new Set(newest?.children.map(({ name }) => name));
-  return { newest, unread: stored?.newer.filter((name) => !names.has(name)) ?? [] };
+  return { newest, unread: newer.filter((name) => !names.has(name)) };
 }
 
 /** The declarations that a setting of Flux or Argo CD keeps from following the tip. */

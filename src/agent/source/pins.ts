@@ -35,7 +35,7 @@ import type { RevisionRestorer } from "./revision-restorer.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
-import { decideWindow, isClosedNow } from "./window-hold.ts";
+import { decideWindow, findClosedWindow, isClosedNow } from "./window-hold.ts";
 
 /** How long to wait before retrying a pinned revision that failed to load. */
 const LOAD_RETRY_MS = 10_000;
@@ -168,7 +168,10 @@ export class Pins {
     const comparisonRetryAtMs = this.#setup.ports.clock.now() + COMPARISON_RETRY_MS;
     if (window?.kind !== "held") {
       const hasFailed = rollback && this.#rollbackReview.hasComparisonFailed;
-      return hasFailed || this.upgradeHold.hasComparisonFailed ? comparisonRetryAtMs : undefined;
+      if (hasFailed || this.upgradeHold.hasComparisonFailed) return comparisonRetryAtMs;
+      // The new settings of children that are ahead of this stack wait for its window.
+      const ahead = this.#childrenAhead && findClosedWindow(this.#setup, this.#deps.calendar);
+      return Date.parse(ahead?.closedWindow?.opensAt ?? "") || undefined;
     }
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"

@@ -158,6 +158,35 @@ export function listRelocatedChildren(a: Declarations, b: Declarations): readonl
   return listDiffering(a, b, () => describeLocation);
 }
 
+/**
+ * Makes each child invalid whose declaration in `newest` changes more than its release. Such a child keeps its
+ * settings and its revision, because a window holds only the rollout, and new files may need the new settings.
+ *
+ * @param running What the children run with, the most recent first.
+ * @param unknown Children that run with a declaration which may be in none of `running`.
+ */
+export function holdNewSettings(
+  newest: Declarations,
+  running: readonly (Declarations | undefined)[],
+  unknown: readonly string[],
+): Declarations {
+  const valid = running.flatMap((each) => each?.children ?? []).filter(isValid);
+  const byName = new Map(valid.toReversed().map((each) => [each.name, each]));
+  const children = newest.children.map((each) => {
+    const { name, where } = each;
+    const before = byName.get(name);
+    const isChanged = before ? !haveSameLocation(before, each) : unknown.includes(name);
+    if (!isChanged || !isValid(each) || each.environment !== undefined) return each;
+    const what = `the new settings of stack ${name} wait until its parent's window opens`;
+    return { ...each, problems: [{ where, what, expected: "" }] };
+  });
+  return { ...newest, children };
+}
+
+function isValid({ problems }: Declaration): boolean {
+  return problems.length === 0;
+}
+
 /** Whether two declarations differ at most in their name and their release. */
 export function haveSameLocation(a: Declaration, b: Declaration): boolean {
   return dequal(describeLocation(a), describeLocation(b));

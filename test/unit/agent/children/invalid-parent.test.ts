@@ -5,7 +5,7 @@ import { application, runArgoParent } from "../../../support/agent/argocd-parent
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { liveValue } from "../../../support/agent/pins.ts";
+import { liveValue, requestRollback } from "../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
 const TYPO = "apiVersion: v1\nkind: ConfigMap\ndata: [";
@@ -169,4 +169,91 @@ test("a child can be approved at the newest commit while its parent is invalid",
   const requestedSync = await agent.push({ "clusters/prod/typo.yaml": TYPO });
   await agent.editState("db", { requestedSync });
   expect(liveValue(agent.cluster, "shop/a")).toBe("1");
+});
+
+function dbPruning(isPruned: boolean, X = "1") {
+  const spec = {
+    source: { path: "db" },
+    prune: { enabled: isPruned },
+    substitute: { vars: { X } },
+  };
+  return { "clusters/prod/db.yaml": stackDocument("db", spec) };
+}
+
+function webPruning(prune: boolean) {
+  return {
+    "clusters/prod/web.yaml": application("web", { syncPolicy: { automated: { prune } } }),
+  };
+}
+
+describe("in a closed window", () => {
+  /** Denies rollouts from 00:18 to 00:23. The fake clock starts at 00:16:40. */
+  const FREEZE = { kind: "deny", schedule: "18 0 * * *", duration: "5m", allowOverride: true };
+  const OVERRIDE = "Fix\n\nLockstep-Override-Window: db";
+
+  async function runFrozen(isPruned: boolean, before = {}) {
+    const files = { "db/a.yaml": configMapText("a", "${X}"), "db/b.yaml": configMapText("b", "1") };
+    const agent = await runParent({ ...dbPruning(isPruned), ...files }, { windows: [FREEZE] });
+    await agent.push(before);
+    await agent.clock.advance(18.5 * 60_000 - agent.clock.now());
+    return {
+      ...agent,
+      openWindow: async () => agent.clock.advance(23.2 * 60_000 - agent.clock.now()),
+    };
+  }
+
+  test.each(["push", "restart"] as const)(
+    "pruning that a %s turns on waits for the window",
+    async (step) => {
+      const agent = await runFrozen(false, { "db/b.yaml": null });
+      await agent[step]({ "clusters/prod/typo.yaml": TYPO, ...dbPruning(true) });
+      await agent.clock.advance(30_000);
+      expect(agent.configOf("db")?.prune.isEnabled).toBe(false);
+      expect(agent.statusOf("db")?.problems[0]?.what).toContain("window");
+      await agent.openWindow();
+      expect(agent.configOf("db")?.prune.isEnabled).toBe(true);
+      expect(agent.statusOf("db")?.problems).toEqual([]);
+    },
+  );
+
+  test("pruning waits too while the parent is rolled back", async () => {
+    const agent = await runFrozen(false, { ...own("1"), "db/b.yaml": null });
+    requestRollback(agent.cluster, "prod", agent.clock.now());
+    await agent.clock.advance(10_000);
+    await agent.push(dbPruning(true));
+    expect(agent.configOf("db")?.prune.isEnabled).toBe(false);
+  });
+
+  test("a child whose settings wait does not roll out the commit under its old ones", async () => {
+    const agent = await runFrozen(true);
+    const files = { ...dbPruning(false), "db/b.yaml": configMapText("b", "2") };
+    await agent.push({ "clusters/prod/typo.yaml": TYPO, ...files }, OVERRIDE);
+    expect(liveValue(agent.cluster, "shop/b")).toBe("1");
+    await agent.openWindow();
+    expect(liveValue(agent.cluster, "shop/b")).toBe("2");
+  });
+
+  test("an Application's automatic pruning waits for the window", async () => {
+    const files = { ...webPruning(false), "web/a.yaml": configMapText("web", "1") };
+    const agent = await runArgoParent(files, { windows: [FREEZE] });
+    await agent.clock.advance(18.5 * 60_000 - agent.clock.now());
+    await agent.push({ "clusters/prod/typo.yaml": TYPO, ...webPruning(true) });
+    expect(agent.configOf("web")?.prune.isEnabled).toBe(false);
+    await agent.clock.advance(5 * 60_000);
+    expect(agent.configOf("web")?.prune.isEnabled).toBe(true);
+  });
+
+  test("a child whose settings wait still restores a deleted object", async () => {
+    const agent = await runFrozen(false);
+    await agent.push({ "clusters/prod/typo.yaml": TYPO, ...dbPruning(true) });
+    agent.cluster.remove("ConfigMap/shop/a");
+    await agent.clock.advance(10_000);
+    expect(liveValue(agent.cluster, "shop/a")).toBe("1");
+  });
+
+  test("a trailer still ships a fix in a child's variables", async () => {
+    const agent = await runFrozen(true);
+    await agent.push({ "clusters/prod/typo.yaml": TYPO, ...dbPruning(true, "fix") }, OVERRIDE);
+    expect(liveValue(agent.cluster, "shop/a")).toBe("fix");
+  });
 });
