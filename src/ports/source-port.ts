@@ -77,6 +77,8 @@ export interface SourcePort {
   verifySignedCommit?(commit: string, signed: string): Promise<void>;
   /** How `commit` relates to `other`. `ancestor` means that `commit` comes before `other`. */
   relate(commit: string, other: string): Promise<CommitRelation>;
+  /** For an artifact's range: the tag for which `findTip` returned the commit, if it recently did. */
+  findTag?(commit: string): string | undefined;
   /** Whether any tag of the repository names the commit. */
   isTagged?(commit: string): Promise<boolean | undefined>;
   /**

@@ -145,6 +145,7 @@ class SharedRepository {
       readSignedCommit: async (commit) => repository.readSignedCommit?.(commit),
       verifySignedCommit: async (commit, signed) => repository.verifySignedCommit?.(commit, signed),
       relate: async (commit, other) => repository.relate(commit, other),
+      findTag: (commit) => repository.findTag?.(commit),
       isTagged: async (commit) => repository.isTagged?.(commit),
       readHistory: async (tip) => repository.readHistory?.(tip),
       watch: (onChange) => {

@@ -7,6 +7,7 @@ import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/sta
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject, type StateStore } from "../state/store.ts";
+import { ArtifactTags } from "./artifact-tags.ts";
 
 type Setup = Pick<StackSetup, "config" | "ports" | "stateId">;
 
@@ -14,6 +15,7 @@ type Setup = Pick<StackSetup, "config" | "ports" | "stateId">;
 export class HistoryCheck {
   readonly #setup: Setup;
   readonly #state: Pick<StateStore, "rollouts">;
+  readonly #artifactTags: ArtifactTags;
   #lastAcceptedCommit = "";
   /**
    * Whether a tip has passed this check since this replica became the leader. Until then, the repository
@@ -24,8 +26,9 @@ export class HistoryCheck {
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
 
-  constructor(setup: Setup, state: Pick<StateStore, "rollouts">) {
+  constructor(setup: Setup, state: Pick<StateStore, "current" | "rollouts" | "write">) {
     this.#setup = setup;
+    this.#artifactTags = new ArtifactTags(setup, state);
     this.#state = state;
   }
 
@@ -53,6 +56,7 @@ export class HistoryCheck {
       this.#lastAcceptedCommit = commit;
     }
     if (isTip) this.#hasCaughtUpWithCluster = true;
+    await this.#artifactTags.record(recordedRevision, commit);
     return undefined;
   }
 
@@ -62,11 +66,16 @@ export class HistoryCheck {
     isTip: boolean,
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
-    if (leavesHistoryToParent(this.#setup.config)) return undefined;
+    const deletedTag = this.#artifactTags.findDeleted(recordedRevision, commit);
+    if (deletedTag === undefined && leavesHistoryToParent(this.#setup.config)) return undefined;
     // A return to what a rollback has undone needs no proof from Git, which may be down.
     const isResumed = hasRolledBack(this.#state.rollouts, { from: commit, to: recordedRevision });
     if (isResumed) return undefined;
     if (await this.#isRecordedByParent(commit)) return undefined;
+    if (deletedTag !== undefined) {
+      const advice = `Its tag ${deletedTag} is gone, so push that again, or a higher one. To go back`;
+      return behindCluster(this.#setup.config, { recordedRevision, commit }, advice);
+    }
     const lastFailure = this.#failure;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (

@@ -33,7 +33,7 @@ export interface TipDeps {
 }
 
 interface Parts {
-  readonly state: Pick<StateStore, "rollouts">;
+  readonly state: Pick<StateStore, "current" | "rollouts" | "write">;
   readonly inputs: Pick<StackInputs, "current">;
   readonly chart: ChartTracker;
   readonly loader: RevisionLoader;

@@ -24,6 +24,7 @@ import type { SignatureVerifier } from "../signatures/verifier.ts";
  */
 const UNPACKED_REVISIONS_MAX = 2;
 const KNOWN_BLOBS_MAX = 200_000;
+const KNOWN_TAGS_MAX = 100;
 const CHART_LAYER = "application/vnd.cncf.helm.chart.content.v1.tar+gzip";
 
 interface Revision {
@@ -58,6 +59,7 @@ export class ArtifactSource implements SourcePort {
   });
   /** For each blob id, a commit that contains the blob. */
   readonly #commitsByBlob = new LRUCache<string, string>({ max: KNOWN_BLOBS_MAX });
+  readonly #tagsByDigest = new LRUCache<string, string>({ max: KNOWN_TAGS_MAX });
 
   constructor(options: Options) {
     this.#options = options;
@@ -71,6 +73,10 @@ export class ArtifactSource implements SourcePort {
     await this.#verify(commit);
     await this.#load(commit);
     return commit;
+  }
+
+  findTag(commit: string): string | undefined {
+    return this.#tagsByDigest.get(`sha256:${commit}`);
   }
 
   async readTree(commit: string, path = this.#options.path): Promise<readonly TreeEntry[]> {
@@ -129,8 +135,12 @@ export class ArtifactSource implements SourcePort {
       semver,
       this.#options.tagRules,
     );
-    if (matchingTag !== undefined) return registry.resolve(matchingTag);
-    throw new SourceError("not-found", `${url}: no tag matches ${semver}`);
+    if (matchingTag === undefined) {
+      throw new SourceError("not-found", `${url}: no tag matches ${semver}`);
+    }
+    const resolved = await registry.resolve(matchingTag);
+    this.#tagsByDigest.set(resolved, matchingTag);
+    return resolved;
   }
 
   async #verify(commit: string, knownSigner?: string): Promise<string | undefined> {

@@ -142,6 +142,8 @@ export interface StoredState {
   readonly childrenAhead?: string | undefined;
   /** For a parent that a window holds, the children that a trailer has released, as `name=commit`. */
   readonly releasedChildren?: readonly string[] | undefined;
+  /** For an artifact's range, the tags of `revision` and of the tip (`ArtifactTags`). */
+  readonly artifactTags?: readonly string[] | undefined;
   /** For a renamed child, the rollback of its former name that it last copied (`markRollback`). */
   readonly copiedRollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
@@ -261,6 +263,8 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     childrenAhead: { ...optionalText("childrenAhead"), damage: "tolerated" },
     // A child whose commit cannot be read gets the declaration in the parent's revision.
     releasedChildren: { ...optionalList("releasedChildren"), damage: "tolerated" },
+    // Without the running tag, the stack follows the highest one.
+    artifactTags: { ...optionalList("artifactTags"), damage: "tolerated" },
     // Each child still has its own rollouts.
     childRollouts: { ...optionalText("childRollouts"), damage: "tolerated" },
     hotfixes: {

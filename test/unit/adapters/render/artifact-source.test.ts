@@ -94,7 +94,9 @@ test("chooses the highest tag of a range from all pages", async () => {
     } else if (url.endsWith("?last=x")) response.end('{"tags":["1.10.0","2.0.0"]}');
     else registry(request, response);
   });
-  await (await openArtifactSource(host, { semver: ">=1.0.0, <2" })).findTip();
+  const source = await openArtifactSource(host, { semver: ">=1.0.0, <2" });
+  const tip = await source.findTip();
+  expect(source.findTag?.(tip)).toBe("1.10.0");
   expect(paths).toContain("/v2/team/config/manifests/1.10.0");
   expect(await errorOf((await openArtifactSource(host, { semver: "3.x" })).findTip())).toContain(
     "no tag matches",
