@@ -72,7 +72,7 @@ export class Autoscalers {
   /** Returns the watched autoscalers. If a list is failing, its last known objects are used. */
   read(): Snapshot["autoscalers"] {
     const live: JsonObject[] = [];
-    const listErrors = new Map<string, string>();
+    const listErrors = new Map<string, readonly string[]>();
     for (const selection of this.#selections) {
       const state = this.#watches.stateOf(selection);
       if (state === undefined) continue;
@@ -80,7 +80,9 @@ export class Autoscalers {
       const isUnsynced = state.kind === "unreadable" || state.kind === "syncing";
       // The resource version is empty until the first list has succeeded.
       if (isUnsynced && state.resourceVersion === "") {
-        listErrors.set(selection.namespace, state.reason);
+        const { apiVersion, kind, namespace } = selection;
+        const unlisted = kindKey({ group: groupOf(apiVersion), kind });
+        listErrors.set(namespace, [...(listErrors.get(namespace) ?? []), unlisted]);
       }
     }
     return { live, listFailed: listErrors };
@@ -126,7 +128,7 @@ export async function listAutoscalers(
   const replicasPath = (await cluster.findKind({ group: id.group, kind: id.kind, version }))?.facts
     .replicasPath;
   const live: JsonObject[] = [];
-  const listErrors = new Map<string, string>();
+  const unlisted: string[] = [];
   for (const { group, kind } of autoscalerKindsOf(id, object, configuredEntries)) {
     try {
       const servedKind = await cluster.findKind({ group, kind });
@@ -135,12 +137,12 @@ export async function listAutoscalers(
       live.push(...(await cluster.list({ ...selection, apiVersion: apiVersionOf(servedKind) })));
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      listErrors.set(namespace, error.message);
+      unlisted.push(kindKey({ group, kind }));
     }
   }
   return {
     live,
-    listFailed: listErrors,
+    listFailed: new Map(unlisted.length === 0 ? [] : [[namespace, unlisted]]),
     replicasPaths: new Map(replicasPath === undefined ? [] : [[kindKey(id), replicasPath]]),
   };
 }

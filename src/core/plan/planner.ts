@@ -1,4 +1,3 @@
-import { warnOfAutoscalerListErrors } from "../drift/unmanaged/warnings.ts";
 import type { Warning } from "../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 import { because } from "../rollout/messages/message.ts";
@@ -182,7 +181,6 @@ function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan 
 function findWarnings(context: PlanContext, snapshot: Snapshot): readonly Warning[] {
   return [
     ...findGraphWarnings(context),
-    ...warnOfAutoscalerListErrors(snapshot.autoscalers.listFailed),
     ...warnOfUnwatchedSources(snapshot.sources),
     ...snapshot.memos.call(firstWarnings, context.select(selectManifestWarnings)),
     ...findUnmatchedRules(context),

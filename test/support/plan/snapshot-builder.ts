@@ -103,7 +103,7 @@ export interface SnapshotOptions {
   /** Live autoscalers, managed or not. */
   readonly autoscalers?: readonly JsonObject[];
   /** The error of each namespace whose autoscalers cannot be listed. */
-  readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
+  readonly unlistedAutoscalers?: Readonly<Record<string, readonly string[]>>;
   readonly otherStacks?: readonly OtherStack[];
   /**
    * By object id: when an earlier pass last searched the other stacks' repositories for the object.

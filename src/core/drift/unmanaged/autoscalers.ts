@@ -199,6 +199,12 @@ export function findAutoscaledPaths(
   return [...new Set(paths)];
 }
 
+/** The path patterns of an object that any autoscaler of this kind could control. */
+export function findScalablePaths(entry: AutoscalerEntry, target: JsonObject): readonly string[] {
+  const paths = entry.fields.flatMap((field) => field.paths);
+  return scaledItemsOf(target, entry).flatMap(({ prefix }) => paths.map((path) => prefix + path));
+}
+
 function scaledItemsOf(
   target: JsonObject,
   { items }: AutoscalerEntry,

@@ -1,3 +1,4 @@
+import type { AutoscalerEntry } from "../../catalogue/schema/integration.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import {
   isJsonEqual,
@@ -26,7 +27,7 @@ import {
   type ObjectExemptions,
   type OwnershipRules,
 } from "../ownership/rules/allow-rules.ts";
-import { matchesManager } from "../ownership/rules/field-managers.ts";
+import { isAutomatedManager, matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
@@ -37,6 +38,7 @@ import {
   findInjectedCaPaths,
 } from "./placeholders.ts";
 import { type AmendedList, findPlatformEntry, findSharedList } from "./platform-objects.ts";
+import { findRaisedPaths, unlistedCause } from "./unlisted-autoscalers.ts";
 import {
   controllerPath,
   describeIgnoreRule,
@@ -51,8 +53,9 @@ export interface UnmanagedPathInputs {
   readonly autoscalers: ReadonlyMap<ObjectKey, readonly Scaler[]>;
   /** Those of `autoscalers` that may scale to zero. */
   readonly zeroScalers?: ReadonlyMap<ObjectKey, readonly Scaler[]>;
-  /** Namespaces in which live autoscalers cannot be listed, with the reason. */
-  readonly autoscalerListErrors: ReadonlyMap<string, string>;
+  /** By namespace: the kinds of autoscaler that cannot be listed there. */
+  readonly autoscalerListErrors: ReadonlyMap<string, readonly string[]>;
+  readonly configuredAutoscalers?: readonly AutoscalerEntry[] | undefined;
   readonly ignore: readonly IgnoreRule[];
   readonly nowMs: number;
   /** The `specReplicasPath` of each CRD's scale subresource, as a pointer, by `Kind.group`. */
@@ -90,9 +93,6 @@ export interface UnmanagedPaths {
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
 
 const REPLICAS_PATH = "/spec/replicas";
-
-/** The field manager of the HorizontalPodAutoscaler controller. */
-const HPA_MANAGER = "kube-controller-manager";
 
 /** One object as it is in Git, in the cluster, and as last applied. */
 interface DesiredLiveAndApplied extends DesiredAndLive {
@@ -196,11 +196,13 @@ function ignoresWholeObject({ path, manager }: IgnoreRule): boolean {
 }
 
 function findAutoscaled(
-  { id, body, live = {} }: DesiredLiveAndApplied,
-  { autoscalers, autoscalerListErrors, replicasPaths }: UnmanagedPathInputs,
+  { id, body, live = {}, appliedBody }: DesiredLiveAndApplied,
+  inputs: UnmanagedPathInputs,
 ): readonly UnmanagedPath[] {
+  const { autoscalers, autoscalerListErrors, ownership, replicasPaths } = inputs;
   const scalers = autoscalers.get(objectKey(id)) ?? [];
-  if (scalers.length === 0 && !autoscalerListErrors.has(id.namespace)) return [];
+  const unlisted = autoscalerListErrors.get(id.namespace) ?? [];
+  if (scalers.length + unlisted.length === 0) return [];
   const replicasPath = replicasPaths?.get(kindKey(id));
   const scaleEntries = readManagerEntries(live).entries.filter(
     ({ subresource }) => subresource === "scale",
@@ -213,9 +215,13 @@ function findAutoscaled(
   // Lockstep stays an owner, by applying the live value (`copied`) instead of omitting it.
   const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
-  // If autoscalers cannot be listed, a write to `scale` by the HPA controller shows that one exists.
-  if (scalers.length === 0 && scaleEntries.some(({ manager }) => manager === HPA_MANAGER)) {
-    return [{ ...replicas, controllerOrRule: "an autoscaler" }];
+  if (scalers.length === 0) {
+    // If autoscalers cannot be listed, a program's write to `scale` stands for one.
+    const isScaled = scaleEntries.some((each) => ownership && isAutomatedManager(each, ownership));
+    return [
+      ...(isScaled ? [{ ...replicas, ...unlistedCause(unlisted) }] : []),
+      ...findRaisedPaths({ body, live, appliedBody }, unlisted, inputs.configuredAutoscalers),
+    ];
   }
   return scalers.flatMap((scaler): readonly UnmanagedPath[] =>
     typeof scaler === "string"

@@ -1,9 +1,9 @@
 import type { AutoscalerEntry } from "../../catalogue/schema/integration.ts";
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
-import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { formatPath } from "../ownership/fields/path.ts";
-import { AUTOSCALERS, indexAutoscalers } from "./autoscalers.ts";
+import { indexAutoscalers } from "./autoscalers.ts";
 import { findUnmanagedPaths, type UnmanagedPaths } from "./detection.ts";
 import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
 
@@ -50,17 +50,6 @@ export function warnOfUnmanagedPaths(
   );
 }
 
-/** Warns about namespaces whose autoscalers cannot be listed. */
-export function warnOfAutoscalerListErrors(
-  listErrors: ReadonlyMap<string, string>,
-): readonly Warning[] {
-  const kind = kindKey(AUTOSCALERS.horizontal);
-  return [...listErrors].map(([namespace, reason]) => ({
-    where: `${kind}/${namespace}`,
-    what: `cannot list autoscalers (${reason}): unless the autoscaler is in Git, replicas are preserved only where kube-controller-manager scaled them`,
-  }));
-}
-
 /**
  * Warns about manifests that set a field that a controller manages, as far as Git alone shows it:
  * replicas and other fields under an autoscaler in Git, and CA bundles that cert-manager injects.
@@ -75,7 +64,7 @@ export function warnOfAutoscaledReplicas(
   );
   const inputs = {
     autoscalers,
-    autoscalerListErrors: new Map<string, string>(),
+    autoscalerListErrors: new Map(),
     ignore: [],
     nowMs: 0,
   };

@@ -117,6 +117,7 @@ export function findUnmanagedPathInputs({
     autoscalers: indexAutoscalers(bodies, rules.autoscalers),
     zeroScalers: indexAutoscalers(bodies.filter(mayScaleToZero), rules.autoscalers),
     autoscalerListErrors: autoscalers.listFailed,
+    configuredAutoscalers: rules.autoscalers,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
     ownership: rules,

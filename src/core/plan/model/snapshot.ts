@@ -319,8 +319,8 @@ export interface Snapshot {
      * sets.
      */
     readonly replicasPaths?: ReadonlyMap<string, string>;
-    /** Namespaces in which autoscalers cannot be listed, with the reason. */
-    readonly listFailed: ReadonlyMap<string, string>;
+    /** By namespace: the kinds of autoscaler that cannot be listed there, as `Kind.group`. */
+    readonly listFailed: ReadonlyMap<string, readonly string[]>;
   };
   /** The Secrets and ConfigMaps that the stack's workloads use. */
   readonly sources?: ConfigSourceView;

@@ -10,6 +10,7 @@ import { idFrom, yaml } from "../../../../support/plan/graph-builders.ts";
 
 const ID = idFrom("Deployment.apps/shop/web");
 const BODY = yaml("spec: {replicas: 2, args: [a]}");
+const OWNERSHIP = { manager: "lockstep", renamedFrom: [], allow: [] };
 const SCALE = { subresource: "scale" };
 
 function rule(overrides: Partial<IgnoreRule>): IgnoreRule {
@@ -97,15 +98,16 @@ describe("findUnmanagedPaths", () => {
 
   test.each([
     { manager: "kube-controller-manager", overrides: SCALE, expected: REPLICAS_AUTOSCALED },
+    { manager: "keda", overrides: SCALE, expected: REPLICAS_AUTOSCALED },
     { manager: "kubectl", overrides: SCALE, expected: [] },
     { manager: "kube-controller-manager", overrides: {}, expected: [] },
   ])(
     "if autoscalers cannot be listed, a write by $manager makes these paths unmanaged: $expected",
     ({ manager, overrides, expected }) => {
-      const autoscalerListErrors = new Map([["shop", "forbidden"]]);
+      const autoscalerListErrors = new Map([["shop", ["HorizontalPodAutoscaler.autoscaling"]]]);
       const entry = rawEntry(manager, { "f:spec": { "f:replicas": {} } }, overrides);
       expect([
-        unmanagedPathLines({ autoscalerListErrors }, [entry]),
+        unmanagedPathLines({ autoscalerListErrors, ownership: OWNERSHIP }, [entry]),
         unmanagedPathLines({}, [entry]),
       ]).toEqual([expected, []]);
     },

@@ -85,7 +85,10 @@ test.each<[string, Row]>([
   ["KEDA scales it", { autoscalers: [KEDA, HPA] }],
   ["its HPA has an owner", { autoscalers: [ownedBy("ScaledObject", HPA)] }],
   ["its HPA has minReplicas 0", { autoscalers: [HPA_TO_ZERO] }],
-  ["its autoscalers are unknown", { unlistedAutoscalers: { shop: "forbidden" } }],
+  [
+    "its autoscalers are unknown",
+    { unlistedAutoscalers: { shop: ["HorizontalPodAutoscaler.autoscaling"] } },
+  ],
   ["Flagger set it", { autoscalers: [HPA], manager: "flagger" }],
   ["a program set it", { autoscalers: [HPA], manager: "sleeper" }],
   ["an operator owns it", { owner: "App" }],
