@@ -42,6 +42,7 @@ const SECTIONS: readonly Section[] = [
     prefixes: [
       "helm.values",
       "helm.secretFiles",
+      "helm.allowStoreReferences",
       "helm.parameters",
       "helm.fileParameters",
       "helm.ignoreMissingValuesFiles",

@@ -7,7 +7,7 @@ import {
   gitUrlOf,
   PUBLISHED_CHART_FOLDER,
 } from "../../../core/manifests/render/published-chart.ts";
-import { type RenderedFile, withWarnings } from "../../../core/manifests/render/rendered-file.ts";
+import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { textAt } from "../../../core/model/object/json.ts";
 import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
@@ -132,9 +132,8 @@ async function prepare(
   };
   const chartKey = inputs.digest([...args, ...serializeNonArgumentSettings(context.helm)]);
   const { kubeVersion, apiVersions } = capabilities;
-  const { crds, secretFiles = [] } = context.helm;
   return {
-    key: sha256Hex(JSON.stringify([chartKey, kubeVersion, crds, ...secretFiles])),
+    key: renderKeyOf(chartKey, kubeVersion, context.helm),
     apiVersions,
     chartKey,
     // The caller treats a Chart.yaml in `includedPaths` as part of this render, and skips that
@@ -146,6 +145,14 @@ async function prepare(
     run: async (release = { revision: 1 }) => renderChecked(build, release, context, tools),
     readChart: async (release) => readChart(build, release, context.helm, tools.sops),
   };
+}
+
+/** It includes the settings that only decide whether the render is refused. */
+function renderKeyOf(chartKey: string, kubeVersion: string, helm: HelmSettings): string {
+  const { allowStoreReferences, crds, secretFiles } = helm;
+  return sha256Hex(
+    JSON.stringify([chartKey, kubeVersion, crds, allowStoreReferences, secretFiles]),
+  );
 }
 
 function argumentsOf(
@@ -202,8 +209,8 @@ async function renderChecked(
   context: RenderContext,
   tools: Tools,
 ): Promise<readonly RenderedFile[]> {
-  const warnings = await checkStoreReferences(build.valuesFiles, context);
-  return withWarnings(await render(build, release, context.helm, tools), warnings);
+  await checkStoreReferences(build.valuesFiles, context);
+  return render(build, release, context.helm, tools);
 }
 
 async function render(

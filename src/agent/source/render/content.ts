@@ -246,7 +246,6 @@ async function readOwnContent(options: Reading): Promise<ParsedContent> {
       ...selection.warnings,
       ...findNamespaceWarnings(objects, options),
       ...warnings,
-      ...rendered.files.flatMap((each) => each.warnings ?? []),
       ...validFiles.flatMap(({ value }) => value.warnings),
     ],
     skippedInputs: [

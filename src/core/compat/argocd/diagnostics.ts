@@ -31,10 +31,14 @@ export class Diagnostics {
     this.warnings.push({ where: this.#where, what: `${this.#subject} ${what}`, topic });
   }
 
+  accepts(field: string): boolean {
+    return this.#accepted.includes(field);
+  }
+
   /** Reports an unsupported value of a supported field, unless the administrator accepts the field. */
   refuse(path: string, value: string): void {
     const field = `Application.${path}`;
-    if (this.#accepted.includes(field)) return;
+    if (this.accepts(field)) return;
     this.fail(
       `has ${JSON.stringify(value.slice(0, 200))} in ${path}, which is not supported`,
       `the value to be removed, or ${field} in children.accept, in the agent's configuration`,

@@ -2,6 +2,7 @@ import { dequal } from "dequal";
 import { splitAddress } from "../../config/values/git.ts";
 import { withoutUnset } from "../../config/values/settings.ts";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
+import { STORE_REFERENCES_FIELD } from "../../manifests/inputs/values/store-references.ts";
 import { GIT_PREFIX } from "../../manifests/render/published-chart.ts";
 import { withoutTrailing } from "../../model/base/text.ts";
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
@@ -60,6 +61,7 @@ export function mapSources(stackSources: StackSources, context: Context): JsonOb
       releaseName: application.id.name,
       templateOnly: true,
       ...helm,
+      ...(diagnostics.accepts(STORE_REFERENCES_FIELD) && { allowStoreReferences: true }),
       // These are for the charts of a kustomization.
       ...withoutUnset({
         kubeVersion: nonEmptyAt(source, "kustomize", "kubeVersion"),

@@ -26,6 +26,9 @@ export const helmRenderKeys = {
   replacesDefaultValues: optionalFlag.describe(
     "If true, the values files replace the chart's `values.yaml`, as in Flux.",
   ),
+  allowStoreReferences: optionalFlag.describe(
+    "With `conventions: argocd`, a value such as `ref+vault://…` is an error. If true, the chart gets its text.",
+  ),
   versionCounter: optionalFlag.describe(
     "If true, ends the chart's version with the counter of the last Helm release, or 1, as in Flux.",
   ),

@@ -1,5 +1,5 @@
 import type { HashInput } from "../inputs/generated/generated-fields.ts";
-import type { ChartOrigin, SourceFile, Warning } from "../manifest.ts";
+import type { ChartOrigin, SourceFile } from "../manifest.ts";
 import { type ApiUse, USES_ANY_API } from "./api-use.ts";
 
 /** Manifest text that a renderer produced. `path` is the file that messages point to. */
@@ -26,16 +26,6 @@ export interface RenderedFile extends SourceFile, ChartOrigin {
   readonly unencryptedSecrets?: readonly string[];
   /** All of `secrets` come from the release's own Secrets, so checksums are not sensitive. */
   readonly areSecretsGenerated?: boolean;
-  /** About the inputs of its build. Only the build's first file has them. */
-  readonly warnings?: readonly Warning[];
-}
-
-export function withWarnings(
-  files: readonly RenderedFile[],
-  warnings: readonly Warning[],
-): readonly RenderedFile[] {
-  const [first, ...others] = files;
-  return first === undefined || warnings.length === 0 ? files : [{ ...first, warnings }, ...others];
 }
 
 /** Replaces a file's texts. Missing pinned texts count as equal to the one before. */

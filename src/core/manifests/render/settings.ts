@@ -70,6 +70,8 @@ export interface HelmSettings extends HelmOptions {
    * so they are not stored with the inputs of a render.
    */
   readonly secretFiles?: readonly string[] | undefined;
+  /** Whether a reference to a secret store in other values is meant as text. */
+  readonly allowStoreReferences?: boolean | undefined;
   /** Inline values, which override the files. */
   readonly values: JsonObject;
   /** Absent in the inputs of a render, where the referenced values are already merged into `values`. */

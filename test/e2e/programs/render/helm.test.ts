@@ -235,24 +235,30 @@ test.each<[string, Files]>([
   ]);
 });
 
-test("refuses a reference to a vault in a file of helm-secrets, and warns of one in other values", async () => {
-  const files = { ...chart("app", "words"), "app/vals.yaml": "greeting: ref+vault://db#/password" };
-  const helm = { valuesFiles: ["optional:vals.yaml"] };
-  const held = await renderOnce(files, {
-    config: { helm: { ...helm, secretFiles: ["vals.yaml"] } },
-  });
-  expect(held).toMatchObject({
-    errors: [expect.stringMatching(/^app\/vals.yaml:1: .*another backend/)],
+const VAULT_FILES = {
+  ...chart("app", "words"),
+  "app/vals.yaml": "pod: op://db/password\ngreeting: ref+vault://db#/password",
+};
+const VAULT_VALUES = { valuesFiles: ["optional:vals.yaml"] };
+const AS_ARGO_CD = { conventions: "argocd" } as const;
+
+test.each([
+  [/^app\/vals.yaml:1: .*another backend/, { ...VAULT_VALUES, secretFiles: ["vals.yaml"] }, {}],
+  [/^app\/vals.yaml:2: .*ref\+vault/, VAULT_VALUES, AS_ARGO_CD],
+  [/^helm.values: .*ref\+awsssm/, { values: { token: "ref+awsssm://token" } }, AS_ARGO_CD],
+])("refuses a reference to a secret store: %s", async (error, helm, source) => {
+  expect(await renderOnce(VAULT_FILES, { config: { helm }, source })).toMatchObject({
+    errors: [expect.stringMatching(error)],
     objects: [],
   });
-  const warned = await renderOnce(files, {
-    config: { helm: { ...helm, values: { token: "ref+awsssm://token" } } },
-    source: { conventions: "argocd" },
-  });
-  expect(warned.files.flatMap(({ warnings }) => warnings)).toMatchObject([
-    { where: "app/vals.yaml:1" },
-    { where: "helm.values" },
-  ]);
+});
+
+test.each([
+  ["outside Argo CD's conventions", VAULT_VALUES, {}],
+  ["if that is allowed", { ...VAULT_VALUES, allowStoreReferences: true }, AS_ARGO_CD],
+  ["for 1Password's injector", { values: { token: "op://db/password" } }, AS_ARGO_CD],
+])("passes a reference to a secret store as text %s", async (_, helm, source) => {
+  expect((await renderOnce(VAULT_FILES, { config: { helm }, source })).errors).toEqual([]);
 });
 
 test("an Application's missing values file is named by its path and Argo CD's key", async () => {

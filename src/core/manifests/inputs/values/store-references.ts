@@ -8,6 +8,9 @@ const REFERENCE = /ref\+[\w-]{1,40}:\/\/|(?<!\w)(?:op:\/\/|!(?:vault|gopass|dopp
 /** A `#` that follows a quote may be part of a string, so it does not count. */
 const COMMENT = /^([^"']*?)(?<!\S)#.*/s;
 
+/** The entry of `children.accept` that passes the references in an Application's values as text. */
+export const STORE_REFERENCES_FIELD = "Application.spec.source.helm.values";
+
 export interface StoreReference {
   readonly line: number;
   /** Its start, such as `ref+vault://`. The rest may hold a token. */

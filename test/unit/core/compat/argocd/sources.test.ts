@@ -32,6 +32,16 @@ describe("a Helm source", () => {
     expect(configOf("web")?.helm.valuesFiles).toEqual([path]);
   });
 
+  test.each([
+    [[], undefined],
+    [["Application.spec.source.helm.values"], true],
+  ])("with children.accept: %j, allowStoreReferences is %s", async (accept, expected) => {
+    const files = { "clusters/prod/web.yaml": application("web"), "web/a.yaml": "" };
+    const { configOf } = await runArgoParent(files, { children: { from: ["argocd"], accept } });
+    expect(configOf("web")?.helm).toMatchObject({ releaseName: "web" });
+    expect(configOf("web")?.helm.allowStoreReferences).toBe(expected);
+  });
+
   test("marks the files that helm-secrets reads with its default backend", async () => {
     const helm = {
       valueFiles: ["a.yaml", "secrets://?b.yaml", "secrets://sops!c.yaml"],
