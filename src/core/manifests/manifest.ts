@@ -62,6 +62,8 @@ interface Rendering extends ChartOrigin {
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder, because there is no cluster to read the variable from. */
   readonly placeholderFields?: readonly (readonly PathSegment[])[];
+  /** A sync refuses these unless their values are live already. */
+  readonly unintendedChanges?: readonly UnintendedChange[];
   /** The secret values of the object's file or build. Set only if the object may hold one. */
   readonly decrypted?: DecryptedValues;
   /** Whether it is renderer output, and so does not appear as text in its file. */
@@ -84,6 +86,18 @@ export interface SecretField {
   readonly secrets: readonly string[];
   /** Set if the only match is a secret that also occurs unencrypted in Git, such as `postgres`. */
   readonly mayBeCoincidence?: true;
+}
+
+/** A field that variable substitution has probably changed by accident. */
+export interface UnintendedChange {
+  readonly cause:
+    | "lost-dollar"
+    | "shell-variable"
+    | "unset"
+    | "line-break"
+    | "comment"
+    | "changed-type";
+  readonly path: readonly PathSegment[];
 }
 
 interface DecryptedValues {

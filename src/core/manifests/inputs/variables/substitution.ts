@@ -11,7 +11,7 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
-import type { SecretField } from "../../manifest.ts";
+import type { SecretField, UnintendedChange } from "../../manifest.ts";
 import { listDocuments } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
 import { type Expansion, expand, type VariableLookup, withoutExpressions } from "./expansion.ts";
@@ -22,7 +22,6 @@ import {
   isScript,
   losesDollar,
   OPT_OUT_KEY,
-  type UnintendedChange,
 } from "./unintended-changes.ts";
 
 /** The variables of a stack. */
@@ -48,8 +47,10 @@ interface Substitution {
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder for an unknown variable. */
   readonly placeholderFields?: readonly (readonly PathSegment[])[];
+  /** The changes that a sync refuses. None under Flux's rules, whose objects keep their meaning. */
+  readonly unintendedChanges?: readonly UnintendedChange[];
   readonly errors: readonly (Expansion["errors"][number] & { readonly path: Path })[];
-  readonly warnings: ReturnType<typeof describeUnintendedChanges>;
+  readonly warnings: readonly { readonly path: Path; readonly what: string }[];
 }
 
 /**
@@ -126,13 +127,19 @@ export function substitute(
   const value = isOptedOut(object)
     ? object
     : mapObject(object, [], { onKey: expandString, onString });
+  // An unset variable is dropped only because the configuration asks for that.
+  const refused = unintendedChanges.filter(({ cause }) => !isExact && cause !== "unset");
   return {
     value,
     ...flags,
+    ...(refused.length > 0 && { unintendedChanges: refused }),
     ...(secretFields.length > 0 && { secretFields }),
     ...(placeholderFields.length > 0 && { placeholderFields }),
     errors,
-    warnings: describeUnintendedChanges(unintendedChanges),
+    warnings: describeUnintendedChanges(unintendedChanges).map(({ path, what, expected }) => ({
+      path,
+      what: `${what}; expected ${expected}`,
+    })),
   };
 }
 

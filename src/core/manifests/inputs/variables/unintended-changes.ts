@@ -1,56 +1,75 @@
-// Substitution follows Flux's rules even where the author probably meant the text as written.
-// These cases get a warning.
+// Substitution follows Flux's rules even where the author probably meant the text as written. Such a value
+// gets a warning, which needs no cluster. A sync refuses it unless it is live already, or Flux would apply it.
 
 import { listText, pathText } from "../../../model/base/text.ts";
 import type { Json, PathSegment } from "../../../model/object/json.ts";
+import type { UnintendedChange } from "../../manifest.ts";
 
 export const OPT_OUT_KEY = "kustomize.toolkit.fluxcd.io/substitute";
 
-const OPT_OUT_HINT = `to keep the text, annotate the object with ${OPT_OUT_KEY}: disabled`;
+/** What each cause does, and how to avoid it. The texts name fields but never values, which may be passwords. */
+const CAUSES = {
+  "lost-dollar": {
+    what: (fields) => `turns "$$" into "$" in ${fields}`,
+    expected: `"$" for one dollar sign and "$$$$" for two, or the annotation ${OPT_OUT_KEY}: disabled`,
+  },
+  "shell-variable": {
+    what: (fields) => `replaces what may be a shell variable with its default in ${fields}`,
+    expected: "$${…} to leave it to the shell, or the variable in substitute.vars, even if empty",
+  },
+  unset: {
+    what: (fields) => `drops a variable that is not set from ${fields}`,
+    expected: "$${…} to keep it",
+  },
+  "line-break": {
+    what: (fields) => `removes the line breaks from a value in ${fields}`,
+    expected: "a value of one line, such as base64",
+  },
+  comment: {
+    what: (fields) => `drops the text from "#" on in ${fields}, as a YAML comment`,
+    expected: "quotes in the variable's value",
+  },
+  "changed-type": {
+    what: (fields) => `reads the value of ${fields} as a number or boolean with different text`,
+    expected:
+      "quotes in the variable's value for a string, or else a plain form such as 1.5 or false",
+  },
+} as const satisfies Record<
+  UnintendedChange["cause"],
+  { what: (fields: string) => string; expected: string }
+>;
 
-/** The warning for each cause. They name fields but never values, which may be passwords. */
-const MESSAGES = {
-  "lost-dollar": (fields) =>
-    `variable substitution turns "$$" into "$" in ${fields}; ${OPT_OUT_HINT}`,
-  "shell-variable": (fields) =>
-    `variable substitution replaces what may be a shell variable with its default in ${fields}; to keep it, write $\${…}`,
-  unset: (fields) =>
-    `variable substitution drops a variable that is not set from ${fields}; to keep it, write $\${…}`,
-  "line-break": (fields) =>
-    `variable substitution removes the line breaks from a value in ${fields}; to keep them, encode the value in base64`,
-  comment: (fields) =>
-    `variable substitution drops the text from "#" on in ${fields}, as a YAML comment; to keep it, put quotes into the variable's value`,
-  "changed-type": (fields) =>
-    `variable substitution reads the value of ${fields} as a number or boolean with different text; to keep a string, put quotes into the variable's value`,
-} as const satisfies Record<string, (fields: string) => string>;
-
-export interface UnintendedChange {
-  readonly cause: keyof typeof MESSAGES;
+/** What is probably wrong with the value at a path of a manifest. */
+export interface Doubt {
   readonly path: readonly PathSegment[];
+  readonly what: string;
+  readonly expected: string;
 }
 
 const FIELDS_MAX = 10;
 
-/** One warning for each cause, located at the first affected field. */
-export function describeUnintendedChanges(
-  unintendedChanges: readonly UnintendedChange[],
-): readonly { readonly path: readonly PathSegment[]; readonly what: string }[] {
+/** One description for each cause, located at the first affected field. */
+export function describeUnintendedChanges(changes: readonly UnintendedChange[]): readonly Doubt[] {
   return Array.from(
-    Map.groupBy(unintendedChanges, ({ cause }) => cause),
+    Map.groupBy(changes, ({ cause }) => cause),
     ([cause, group]) => {
       const fields = [...new Set(group.map(({ path }) => pathText(path)))];
-      return { path: group[0]?.path ?? [], what: MESSAGES[cause](listText(fields, FIELDS_MAX)) };
+      const what = `variable substitution ${CAUSES[cause].what(listText(fields, FIELDS_MAX))}`;
+      return { path: group[0]?.path ?? [], what, expected: CAUSES[cause].expected };
     },
   );
 }
 
 /**
- * Whether substitution would turn `$$` into `$` by accident. `$${NAME}` is a deliberate escape,
- * except in a one-line Secret value, which is more likely a password.
+ * Whether substitution would turn `$$` into `$` by accident. `$$$$` is a deliberate escape. So is `$${NAME}`,
+ * except in a one-line Secret value, which is more likely a password, and `$$NAME` as a word of a longer text.
  */
 export function losesDollar(template: string, isInSecret: boolean): boolean {
-  if (isInSecret && !template.includes("\n")) return template.includes("$$");
-  return template.replaceAll(/(?<!\$)\$\$(?=\{[^{}\n]+[{}])/g, "").includes("$$");
+  const text = template.replaceAll(/(?<!\$)\${4}(?![${])/g, "x");
+  if (isInSecret && !text.includes("\n")) return text.includes("$$");
+  const rest = text.replaceAll(/(?<!\$)\$\$(?=\{[^{}\n]+[{}])/g, "");
+  const mayEscapeNames = !isInSecret && /\s/.test(rest);
+  return (mayEscapeNames ? /[\w$]\$\$|\$\$(?![A-Za-z_])/ : /\$\$/).test(rest);
 }
 
 /**

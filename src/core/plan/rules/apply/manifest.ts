@@ -1,3 +1,4 @@
+import { findDoubtfulValues } from "../../../manifests/inputs/doubtful-values.ts";
 import { findUnfilledVariables } from "../../../manifests/inputs/variables/substitution.ts";
 import { fileAndLine } from "../../../manifests/manifest.ts";
 import type { Problem } from "../../../model/base/problem.ts";
@@ -5,7 +6,7 @@ import { describeValidationError } from "../../../report/messages/errors.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import type { WriteError } from "../../model/snapshot.ts";
 import { holdWith, PASS } from "../rule.ts";
-import type { ApplyCheck, ObjectSubject } from "./subject.ts";
+import type { ApplyCheck, ObjectSubject, WriteSubject } from "./subject.ts";
 
 /**
  * Holds an object if validation failed for it or for an object connected to it in the graph, or if
@@ -15,6 +16,22 @@ export function checkManifest({ item, context }: ObjectSubject): ApplyCheck {
   const problems =
     context.snapshot.desired.graph.refused.get(item.key) ?? findUnsubstitutedVariables(item);
   return problems === undefined ? PASS : holdWith({ error: rejectionOf(problems) }, "event");
+}
+
+/**
+ * Refuses a change that would bring a value into the cluster which is probably not what Git means. Reverts go
+ * on, and a rollback returns to values that have run.
+ */
+export function checkDoubtfulValues({ item, write, context }: WriteSubject): ApplyCheck {
+  if (write.kind !== "change" || context.snapshot.isRollback === true) return PASS;
+  const { lastApplied, live, manifest } = item;
+  const applied = lastApplied.kind === "known" ? lastApplied.desired.created : undefined;
+  const problems = findDoubtfulValues(manifest, [live, applied]).map(({ what, expected }) => ({
+    where: fileAndLine(manifest.location),
+    what,
+    expected,
+  }));
+  return problems.length === 0 ? PASS : holdWith({ error: rejectionOf(problems) }, "event");
 }
 
 export function rejectionOf(problems: readonly Problem[]): WriteError {

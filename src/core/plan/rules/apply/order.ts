@@ -13,7 +13,7 @@ import { checkHookName } from "./hook-name.ts";
 import { checkHookSkipped } from "./hook-skipped.ts";
 import { checkImplicitNamespace } from "./implicit-namespace.ts";
 import { checkKindServed } from "./kind-served.ts";
-import { checkManifest } from "./manifest.ts";
+import { checkDoubtfulValues, checkManifest } from "./manifest.ts";
 import { checkMissingRights } from "./missing-rights.ts";
 import { checkModeOff } from "./mode-off.ts";
 import { checkOwner, checkOwnerOfWrite } from "./owner.ts";
@@ -78,6 +78,7 @@ export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
     checkOwnerOfWrite,
     checkStaleWrite,
     checkUpgradeHold,
+    checkDoubtfulValues,
     checkCycleAcrossStacks,
     checkEmptyStart,
     checkSecretKeys,
