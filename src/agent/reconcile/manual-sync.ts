@@ -1,11 +1,12 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { isApprovedAlone } from "../../core/config/children/holds.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import { NO_SYNC_REQUEST } from "../../core/plan/inventory/sync-request.ts";
+import { NO_SYNC_REQUEST, parsePausedSync } from "../../core/plan/inventory/sync-request.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { findConfirmation } from "../../core/report/documents/actions.ts";
+import type { OrphanStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
@@ -77,7 +78,8 @@ export class ManualSync {
   async onPassEnded({ planned, isSettled }: Progress): Promise<boolean> {
     const { currentStatus, recorder, registry, setup, state } = this.#deps;
     await this.#deps.source.held.onPassEnded(isObserved(setup.config, currentStatus()));
-    if (await this.#approveTakeOver(planned)) return true;
+    this.#requeuePausedAncestors();
+    if ((await this.#approveTakeOver(planned)) || (await this.#continueIfConfirmed())) return true;
     const commit = state.current?.content.requestedSync;
     const isChanged = commit !== undefined && (await this.#reviewContent(commit));
     const { isRunning } = this;
@@ -93,7 +95,47 @@ export class ManualSync {
     this.#quietEndsAtMs = undefined;
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();
-    return state.write(({ requestedSync }) => (requestedSync === commit ? NO_SYNC_REQUEST : {}));
+    const stacks = this.#listUnconfirmed();
+    return state.write(({ requestedSync, requestedPrune, approvedContent }) => {
+      if (requestedSync !== commit) return {};
+      const request = { requestedSync, requestedPrune, approvedContent };
+      const pausedSync = stacks.length > 0 ? JSON.stringify({ request, stacks }) : undefined;
+      return { ...NO_SYNC_REQUEST, pausedSync };
+    });
+  }
+
+  /** The stacks that the running request covers, and whose prunes wait for a confirmation. */
+  #listUnconfirmed(): readonly string[] {
+    return this.#listMembers()
+      .filter((each) => each !== undefined)
+      .filter(
+        ({ state, status }) => !state.awaitsSync && findConfirmation(status)?.kind === "prune",
+      )
+      .map(({ setup }) => setup.config.name)
+      .slice(0, APPROVED_STACKS_MAX);
+  }
+
+  /** Brings back a paused request once a prune lacks only the approval. It covers no more than it did before. */
+  async #continueIfConfirmed(): Promise<boolean> {
+    const { registry, state } = this.#deps;
+    const { pausedSync, requestedSync } = state.current?.content ?? {};
+    const paused = requestedSync === undefined ? parsePausedSync(pausedSync) : undefined;
+    if (paused === undefined || state.suspension !== undefined) return false;
+    const orphans = paused.stacks.flatMap((name) => registry.get(name)?.status.orphans ?? []);
+    if (!orphans.some(lacksOnlyApproval)) return false;
+    return state.write((newest) =>
+      newest.requestedSync === undefined ? { ...paused.request, pausedSync: undefined } : {},
+    );
+  }
+
+  /** A parent sees its child wait for approval both before and after the confirmation, so it would not notice. */
+  #requeuePausedAncestors(): void {
+    const { currentStatus, registry, setup, state } = this.#deps;
+    if (!state.awaitsSync || !currentStatus().orphans.some(lacksOnlyApproval)) return;
+    for (const name of setup.config.parent?.lineage ?? []) {
+      const ancestor = registry.get(name);
+      if (ancestor?.state.current?.content.pausedSync !== undefined) ancestor.queue.requestPass();
+    }
   }
 
   /** A manual Application that Argo CD has synced only gets Lockstep's marks, which needs no approval. */
@@ -168,6 +210,10 @@ export class ManualSync {
     if (pins.requestedRollback !== undefined) return false;
     return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
   }
+}
+
+function lacksOnlyApproval({ action, terminating, why }: OrphanStatus): boolean {
+  return (action === "prune" && terminating !== true) || why?.code === "RemovalUnapproved";
 }
 
 /** A suspension in Git also sets the mode `observe`, but then the tool applies nothing either. */

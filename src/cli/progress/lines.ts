@@ -38,6 +38,7 @@ import {
   driftKey,
   findNew,
   groupOrphans,
+  type OrphanGroup,
   type TextOptions,
 } from "../status/descriptions.ts";
 import {
@@ -387,10 +388,24 @@ function checkLines({ previous, next, name }: StatusTransition): readonly Progre
 
 function orphanLines({ previous, next, name }: StatusTransition): readonly string[] {
   const changes = findNew(next.orphans, previous?.orphans, orphanKey);
-  return groupOrphans({ ...next, orphans: changes }).map(([text, [first, ...more]]) => {
+  const [firstGone, ...moreGone] = listDeleted(previous, next);
+  const groups: readonly OrphanGroup[] = [
+    ...(firstGone === undefined ? [] : [["deleted", [firstGone, ...moreGone]] as const]),
+    ...groupOrphans({ ...next, orphans: changes }),
+  ];
+  return groups.map(([text, [first, ...more]]) => {
     const othersSuffix = more.length === 0 ? "" : ` and ${more.length} more`;
     return `prune: ${name(first)}${othersSuffix}: ${text}`;
   });
+}
+
+/** The orphans that were being deleted, and are gone. At another commit, they may be back in Git instead. */
+function listDeleted(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
+  if (previous?.revision !== next.revision || previous.suspended !== undefined) return [];
+  const remaining = new Set(next.orphans.map(({ id }) => id));
+  return previous.orphans.flatMap(({ action, hook, id }) =>
+    action === "prune" && hook !== true && !remaining.has(id) ? id : [],
+  );
 }
 
 /**

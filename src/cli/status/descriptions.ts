@@ -144,7 +144,7 @@ export type OrphanGroup = readonly [text: string, ids: readonly [string, ...stri
  * is printed once.
  */
 export function groupOrphans(
-  stack: Pick<StackStatus, "orphans" | "rollback">,
+  stack: Pick<StackStatus, "orphans" | "rollback" | "suspended">,
   tense: "done" | "planned" = "done",
 ): readonly OrphanGroup[] {
   const groups = new Map<string, [string, ...string[]]>();

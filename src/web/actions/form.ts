@@ -3,6 +3,7 @@ import type { Action } from "../../core/config/access/verbs.ts";
 import { timeText } from "../../core/model/base/time.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { PlanBlock } from "../../core/report/diff/plan-blocks.ts";
+import { findConfirmation } from "../../core/report/documents/actions.ts";
 import { changeOf, nameRollout } from "../../core/report/documents/named-commit.ts";
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
@@ -79,7 +80,10 @@ export function showActionForm(
       html.label({ class: "check" }, html.input({ type: "checkbox", required: "" }), consent),
     html.div(
       { class: "form-buttons" },
-      html.button({ class: submitClassOf(isRisky, result) }, submitLabelOf(verb, values) ?? title),
+      html.button(
+        { class: submitClassOf(isRisky, result) },
+        submitLabelOf(verb, values, stack) ?? title,
+      ),
       html.a({ class: "button", href: stackPath(name) }, "Cancel"),
     ),
   );
@@ -167,7 +171,14 @@ function submitClassOf(isRisky: boolean, result: ActionResult | undefined): stri
   return isRisky || hasWarning || message.includes(OTHER_TEAM) ? "button" : "button primary";
 }
 
-function submitLabelOf(verb: Action, { end, prune }: FormValues): string | undefined {
+function submitLabelOf(
+  verb: Action,
+  { end, prune }: FormValues,
+  stack: PageStack | undefined,
+): string | undefined {
+  if (verb === "confirm" && stack && findConfirmation(stack.status)?.kind === "prune") {
+    return "Delete the objects";
+  }
   if (prune === true) return "Approve and prune";
   return verb === "hotfix" && end === true ? "End the hot-fix" : SUBMIT_LABELS[verb];
 }

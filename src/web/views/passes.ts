@@ -87,7 +87,7 @@ const STEP_TEXTS: Readonly<Record<PassStepRecord["done"], string>> = {
   released: "fields released to its autoscaler or an ignore rule",
   restarted: "restarted because a Secret or ConfigMap changed",
   noted: "Secret and ConfigMap digests recorded",
-  deleted: "deleted",
+  deleted: "deletion requested",
   conflicted: "conflicted with a concurrent write",
   refused: "failed",
 };

@@ -132,6 +132,7 @@ const DEPLOYMENT_KEYS = [
   "hotfixes",
   "requestedSync",
   "requestedPrune",
+  "pausedSync",
   "heldDeclarations",
   "approvedContent",
   "rollback",

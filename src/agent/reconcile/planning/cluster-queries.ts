@@ -14,6 +14,7 @@ import type {
   EarlierManifest,
   FoundDependents,
   ListedClaims,
+  ListedContents,
   ListedPods,
 } from "../../../core/plan/model/snapshot.ts";
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
@@ -38,6 +39,7 @@ import { listRelated } from "../../cache/related-objects.ts";
 import { namedSelection, podSelection, warningSelection } from "../../runtime/selections.ts";
 import type { StackPorts } from "../../runtime/setup.ts";
 import { listClaimsAndOwners } from "./claim-lists.ts";
+import { listContents } from "./content-lists.ts";
 import { listPodsAndControllers } from "./pod-users.ts";
 
 /**
@@ -52,6 +54,7 @@ export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "other-stacks" }
   | { readonly type: "pods"; readonly key: string; readonly value: ListedPods }
   | { readonly type: "claims"; readonly key: string; readonly value: ListedClaims }
+  | { readonly type: "contents"; readonly key: string; readonly value: ListedContents }
   | { readonly type: "warning"; readonly key: string; readonly value: WarningEvent | null }
   | { readonly type: "at-version"; readonly key: string; readonly value: Observation }
   | { readonly type: "dry-run"; readonly key: string; readonly value: DryRunResult }
@@ -69,6 +72,7 @@ export type ClusterQuery = QueryOf<
   | "rollout"
   | "pods"
   | "claims"
+  | "contents"
   | "warning"
   | "dry-run"
   | "dry-run-create"
@@ -120,6 +124,8 @@ export async function queryCluster(
       };
     case "claims":
       return { type, object, key: query.key, value: await listClaimsAndOwners(query.key, cluster) };
+    case "contents":
+      return { type, object, key: query.key, value: await listContents(query, cluster) };
     case "warning":
       return { type, object, key: query.key, value: await readWarning(query, cluster, scope) };
     case "dry-run":

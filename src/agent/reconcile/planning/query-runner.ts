@@ -85,6 +85,7 @@ export class QueryRunner {
         "rollout",
         "pods",
         "claims",
+        "contents",
         "warning",
         "dry-run",
         "dry-run-create",
@@ -310,6 +311,7 @@ function asUnreachable({ type, ref, commit, digest }: QueryOf<"manifest-at">): Q
 /** Whether the result is a successful read that could allow a write or a prune. */
 function mustBeFresh(result: QueryResult): boolean {
   if (result.type === "pods" || result.type === "claims") return result.value !== "unreadable";
+  if (result.type === "contents") return result.value.unlisted === undefined;
   if (result.type === "config-source") return result.value.observation.kind !== "unreadable";
   return result.type === "object" && result.value.kind !== "unreadable";
 }

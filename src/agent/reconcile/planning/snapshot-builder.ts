@@ -8,6 +8,7 @@ import {
   type FoundDependents,
   isPreflightKey,
   type ListedClaims,
+  type ListedContents,
   type ListedPods,
   RECREATE_KEY_PREFIX,
   type Snapshot,
@@ -45,6 +46,7 @@ type KeyedParts = Pick<
   | "versions"
   | "pods"
   | "claims"
+  | "contents"
   | "warnings"
   | "history"
 >;
@@ -76,6 +78,7 @@ export class SnapshotBuilder {
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
   readonly #pods = new Map<string, ListedPods>();
   readonly #claims = new Map<string, ListedClaims>();
+  readonly #contents = new Map<string, ListedContents>();
   readonly #stackChecks = new Map<ObjectKey, StackCheck>();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
@@ -98,6 +101,7 @@ export class SnapshotBuilder {
       versions: this.#readsAtVersion.values,
       pods: this.#pods,
       claims: this.#claims,
+      contents: this.#contents,
       warnings: this.#warnings.values,
       history: this.history.entries,
     };
@@ -129,6 +133,7 @@ export class SnapshotBuilder {
       this.#dependents,
       this.#pods,
       this.#claims,
+      this.#contents,
     ]) {
       perPassCollection.clear();
     }
@@ -184,12 +189,15 @@ export class SnapshotBuilder {
       case "claims":
         this.#claims.set(result.key, result.value);
         break;
+      case "contents":
+        this.#contents.set(result.key, result.value);
+        break;
       case "config-source":
         break;
       case "warning":
         return this.#warnings.set(result, nowMs + WARNING_TTL_MS);
       case "at-version":
-        return this.#readsAtVersion.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
+        return this.#addReadAtVersion(result);
       case "dry-run":
         return this.#dryRuns.set(
           result,
@@ -201,6 +209,10 @@ export class SnapshotBuilder {
         return this.#addEarlierManifest(result, nowMs);
     }
     this.#markOverridden(object);
+  }
+
+  #addReadAtVersion(result: Extract<QueryResult, { type: "at-version" }>): void {
+    this.#readsAtVersion.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
   }
 
   #addEarlierManifest(result: KeyedResult<EarlierManifest>, nowMs: number): void {

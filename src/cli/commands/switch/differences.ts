@@ -233,10 +233,11 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   },
   {
     code: "PrunesWait",
-    what: "Nothing is pruned while a pod uses it, or if a folder or set becomes empty",
+    what: "A prune waits for pods, and stops at data, the last workload, or an empty folder or set",
     before:
       "Both tools delete at once, although Argo CD needs `allowEmpty` to empty an Application",
-    instead: "remove the workload that uses it, or the whole application or set",
+    instead:
+      "remove the workload that uses it, confirm the prune, or remove the whole application or set",
     applies: ({ config }) => deletes(config),
   },
   {

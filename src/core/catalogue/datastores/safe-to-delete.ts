@@ -65,6 +65,7 @@ const WITHOUT_DATA: readonly SafeKinds[] = [
     kinds: inGroup("datadoghq.com", "DatadogAgent DatadogDashboard DatadogMetric DatadogMonitor"),
     source: "https://github.com/DataDog/datadog-operator/tree/HEAD/api",
   },
+  { kinds: ["*.metrics.k8s.io"], source: "https://github.com/kubernetes/metrics" },
 
   // Routes
   {
@@ -122,7 +123,7 @@ const WITHOUT_DATA: readonly SafeKinds[] = [
     source: "https://github.com/rabbitmq/messaging-topology-operator/tree/HEAD/api",
   },
 
-  // Scaling and delivery. These workloads mount claims, but own none.
+  // Scaling and delivery. These workloads mount claims, or have some for a single run.
   { kinds: ["*.keda.sh"], source: "https://github.com/kedacore/keda/tree/HEAD/apis" },
   { kinds: ["*.flagger.app"], source: "https://github.com/fluxcd/flagger/tree/HEAD/pkg/apis" },
   {
@@ -132,7 +133,7 @@ const WITHOUT_DATA: readonly SafeKinds[] = [
   {
     kinds: inGroup(
       "argoproj.io",
-      "AnalysisTemplate AppProject ClusterAnalysisTemplate ClusterWorkflowTemplate EventSource Rollout Sensor WorkflowTemplate",
+      "AnalysisTemplate AppProject ClusterAnalysisTemplate ClusterWorkflowTemplate CronWorkflow EventSource Rollout Sensor Workflow WorkflowTemplate",
     ),
     source: "https://github.com/argoproj",
   },

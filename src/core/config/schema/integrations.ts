@@ -57,7 +57,7 @@ export const autoscalerConfig = section({
 /** An entry of `apply.neverRecreate`. */
 export const recreateConfig = section({
   kind: kindName.describe(
-    "Kind that is never deleted to be recreated. Replaces the built-in entry for it.",
+    "Kind that holds data: it is never recreated, and its prune needs a confirmation. Replaces the built-in entry for it.",
   ),
   unless: expression
     .optional()

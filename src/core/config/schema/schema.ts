@@ -219,7 +219,7 @@ const prune = section({
     percent: wholeNumber({ min: 0, max: 100 })
       .default(20)
       .describe(
-        "A prune above both this share and `objects` needs confirmation. It applies to each child, and to their total.",
+        "A prune above both this share and `objects` needs confirmation. It applies to each child, and to their total. With 100, the last workload needs none either.",
       ),
   }).prefault({}),
   allowKinds: z

@@ -89,6 +89,10 @@ export function mayDeclareVersion(kind: string): boolean {
   return FAMILY_BY_KIND.has(kind) || !BUILT_IN_GROUPS.has(parseKind(kind).group);
 }
 
+export function isBuiltInGroup(group: string): boolean {
+  return BUILT_IN_GROUPS.has(group);
+}
+
 /** Whether an object's kind is built into Kubernetes. */
 export function isBuiltInKind(body: JsonObject): boolean {
   return BUILT_IN_GROUPS.has(idOf(body).group);

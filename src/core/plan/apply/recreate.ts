@@ -51,7 +51,10 @@ function findProtection(
   }
   const platformEntry = live && findPlatformEntry(live, rules);
   if (platformEntry !== undefined) return `it belongs to ${platformEntry.platform}`;
-  const liveProtection = live && (findDeleteProtection(live) ?? findDataLoss(live, rules));
+  const loss = live && findDataLoss(live, rules);
+  const liveProtection =
+    (live && findDeleteProtection(live)) ??
+    (loss && `${loss}; to have it replaced, back up its data and delete it by hand`);
   return findDeleteProtection(manifest.body) ?? liveProtection;
 }
 

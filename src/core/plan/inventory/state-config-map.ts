@@ -55,6 +55,8 @@ export interface StoredState {
   readonly requestedSync?: string | undefined;
   /** Equals `requestedSync` if that sync may also prune a manual Application. */
   readonly requestedPrune?: string | undefined;
+  /** A sync request that a confirmation of its prunes brings back (`parsePausedSync`). */
+  readonly pausedSync?: string | undefined;
   /** The revision whose declarations the children get, while newer ones are held (`parseHeldDeclarations`). */
   readonly heldDeclarations?: string | undefined;
   /** The `contentKey` of each stack that `requestedSync` covers. Later commits with that content are covered too. */
@@ -213,6 +215,7 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
     approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
     requestedPrune: { ...optionalText("requestedPrune"), damage: "tolerated" },
+    pausedSync: { ...optionalText("pausedSync"), damage: "tolerated" },
     // Damaged text keeps the children as they are.
     heldDeclarations: { ...optionalText("heldDeclarations"), damage: "tolerated" },
     // Any start time suspends the stack, and an invalid end time never comes.

@@ -59,6 +59,13 @@ export type Query =
     }
   /** A fresh LIST of the claims in the namespace `key`, and of the kinds that own them. */
   | { readonly type: "claims"; readonly ref: ObjectRef; readonly key: string }
+  /** Fresh LISTs of what may hold data in the Namespace `ref`, or of the `kind` that the CRD `ref` defines. */
+  | {
+      readonly type: "contents";
+      readonly ref: ObjectRef;
+      readonly key: string;
+      readonly kind?: string;
+    }
   /** The last Warning Event about a stalled custom resource, or about a failing pod of `ref`. */
   | {
       readonly type: "warning";

@@ -280,6 +280,8 @@ export interface Snapshot {
   readonly pods?: ReadonlyMap<string, ListedPods>;
   /** Results of `claims` queries, by namespace. Without this field no claims are listed. */
   readonly claims?: ReadonlyMap<string, ListedClaims>;
+  /** Results of `contents` queries, by the key of the Namespace or CRD. Without this field nothing is listed. */
+  readonly contents?: ReadonlyMap<string, ListedContents>;
   /** For each orphan, a pod or workload that used it in an earlier pass and still exists. */
   readonly podUsers?: ReadonlyMap<ObjectKey, PodUser>;
   /**
@@ -688,6 +690,13 @@ export type ListedClaims =
   | { readonly claims: readonly JsonObject[]; readonly owners: ReadonlyMap<string, JsonObject> }
   | "unreadable"
   | "forbidden";
+
+/** The claims and custom resources that would be deleted with a Namespace or CRD. */
+export interface ListedContents {
+  readonly objects: readonly JsonObject[];
+  /** Names what could not be listed. `objects` is then incomplete. */
+  readonly unlisted?: string;
+}
 
 /** A pod that uses an orphan, or a workload whose next pod will. */
 export interface PodUser {

@@ -5,9 +5,9 @@ import { SAFE_TO_DELETE } from "../../catalogue/datastores/safe-to-delete.ts";
 import { isEntryTrue, kindPatternsOf } from "../../catalogue/schema/entries.ts";
 import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import type { JsonObject } from "../../model/object/json.ts";
-import { isBuiltInKind } from "../../model/object/kind-family.ts";
+import { isBuiltInGroup, isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { kindKey } from "../../model/object/object-id.ts";
+import { kindKey, parseKind } from "../../model/object/object-id.ts";
 import type { StackRules } from "../model/snapshot.ts";
 import { hasClaim } from "./claimed-data.ts";
 
@@ -52,6 +52,12 @@ export function findDataLoss(live: JsonObject, rules: DataRules): string | undef
   return "reason" in fate ? fate.reason : undefined;
 }
 
+/** Whether a `Kind.group` is a custom resource of which some objects may hold data. */
+export function isCustomDataKind(key: string): boolean {
+  const isAlwaysSafe = findSafeEntries(key).some(({ when }) => when === undefined);
+  return !isAlwaysSafe && !isBuiltInGroup(parseKind(key).group);
+}
+
 function findSignOfData(resource: JsonObject): string | undefined {
   if (hasClaim(resource)) return "its operator may delete the storage that it asks for";
   return hasOperatorFinalizer(resource)
@@ -60,9 +66,10 @@ function findSignOfData(resource: JsonObject): string | undefined {
 }
 
 function isSafeToDelete(resource: JsonObject, key: string): boolean {
+  return findSafeEntries(key).some(({ when }) => when === undefined || isEntryTrue(when, resource));
+}
+
+function findSafeEntries(key: string): typeof SAFE_TO_DELETE {
   const names = new Set([key, ...kindPatternsOf(key)]);
-  return SAFE_TO_DELETE.some(
-    ({ kinds, when }) =>
-      kinds.some((each) => names.has(each)) && (when === undefined || isEntryTrue(when, resource)),
-  );
+  return SAFE_TO_DELETE.filter(({ kinds }) => kinds.some((each) => names.has(each)));
 }

@@ -15,6 +15,7 @@ import {
 } from "./dependents.ts";
 import { findUnreadySuccessor } from "./handover.ts";
 import { withoutKeptDependents } from "./kept-dependents.ts";
+import { findLastWorkload } from "./last-workload.ts";
 import { type ConfirmationRequest, countPrunes, findConfirmationRequest } from "./limit.ts";
 import { findOtherStackUses } from "./other-stacks.ts";
 import { hasUnrecordedPassword } from "./removal.ts";
@@ -35,6 +36,8 @@ export interface PruneInputs extends OrphanGraph {
   readonly hookConfirmationRequest: string | undefined;
   /** Set if the prune needs a user's confirmation, for example because it exceeds the prune limit. */
   readonly confirmationRequest: ConfirmationRequest | undefined;
+  /** Set if the prune would leave the stack without a workload. */
+  readonly lastWorkload: ObjectKey | undefined;
   /**
    * Whether the state ConfigMap has yet to record a kept Secret. Such a Secret may hold the
    * password of data that stays in the cluster.
@@ -70,6 +73,7 @@ export function buildPruneInputs(
   );
   const heldBehindOrphans = once(() => findHeldBehind(context, orphansByKey.keys()));
   const rolloutFinder = once(() => createUnfinishedRolloutFinder(context, heldBehindOrphans()));
+  const lastWorkload = findLastWorkload(orphans, context.snapshot);
   const graph = {
     context,
     orphans: orphansByKey,
@@ -89,7 +93,11 @@ export function buildPruneInputs(
       return findCycleBreakers(new Map(waits), context.snapshot.otherStacks.all());
     }),
     orderError: dependents.problem,
-    queries: [...queries, ...countPrunes(orphans.filter(mayBePruned), context.snapshot).queries],
+    queries: [
+      ...queries,
+      ...lastWorkload.queries,
+      ...countPrunes(orphans.filter(mayBePruned), context.snapshot).queries,
+    ],
     ...describeHookHolds(orphans, context),
     findUsingRollout: ({ key, object }) =>
       addressSuccessors.has(key)
@@ -103,6 +111,7 @@ export function buildPruneInputs(
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
     confirmationRequest: findConfirmationRequest(orphans, context.snapshot),
+    lastWorkload: lastWorkload.value?.key,
     hasUnrecordedPassword: hasUnrecordedPassword(orphans, context.snapshot),
   };
 }

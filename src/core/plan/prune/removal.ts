@@ -44,7 +44,9 @@ export function findAbandonedData(
   if (snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
   if (family?.removal !== undefined) return holders;
-  return [...Map.groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(
+  // The prune of a Namespace or CRD is judged by its contents.
+  const stores = holders.filter(({ ref }) => !ENCLOSING_KINDS.has(kindKey(ref.id)));
+  return [...Map.groupBy(stores, ({ ref }) => ref.id.namespace)].flatMap(
     ([namespace, namespaceHolders]) => {
       const namespaceOrphans = orphans.filter(({ ref }) => ref.id.namespace === namespace);
       if (namespaceOrphans.every(({ keepReason }) => keepReason !== undefined)) return [];

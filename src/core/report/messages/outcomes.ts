@@ -80,10 +80,20 @@ const CLEANUP_ORIGINS = {
 /** Describes what happens to an orphan: `no longer in Git, but kept: pruning is off`. */
 export function explainOrphan(
   orphan: Pick<OrphanStatus, "hook" | "cleanup" | "action" | "reason" | "terminating" | "dataLoss">,
-  { rollback }: Pick<StackStatus, "rollback"> = {},
+  stack: Pick<StackStatus, "rollback" | "suspended"> = {},
   tense: "done" | "planned" = "done",
 ): string {
-  return `${explainOrphanOrigin(orphan, rollback !== undefined)}, ${explainOrphanAction(orphan, tense)}${explainDataLoss(orphan)}`;
+  const action = explainOrphanAction(
+    orphan,
+    tense === "planned" ? "would be deleted" : describeDelete(stack),
+  );
+  return `${explainOrphanOrigin(orphan, stack.rollback !== undefined)}, ${action}${explainDataLoss(orphan)}`;
+}
+
+/** A status lists an orphan for as long as it exists, so it never calls one deleted. */
+function describeDelete({ suspended }: Pick<StackStatus, "suspended">): string {
+  if (suspended === undefined) return "being deleted";
+  return `to be deleted once the stack is ${suspended.manual === true ? "approved" : "resumed"}`;
 }
 
 const CONFIRMATION_ADVICE = /^(?:LimitCounts|AddTrailer\w*|LapsesWith\w+|ToConfirm|RunConfirm)$/;
@@ -122,12 +132,11 @@ export function explainDataLoss({ dataLoss }: Pick<OrphanStatus, "dataLoss">): s
 
 function explainOrphanAction(
   { action, reason, terminating }: Pick<OrphanStatus, "action" | "reason" | "terminating">,
-  tense: "done" | "planned",
+  deletion: string,
 ): string {
   if (action === "hold") return `but not deleted yet: ${reason}`;
   if (action !== "prune") return `but kept: ${reason}`;
-  if (terminating) return reason;
-  return tense === "done" ? "deleted" : "would be deleted";
+  return terminating ? reason : deletion;
 }
 
 /** Describes a restart: `restarted 2 consumers because Secret/shop/db changed`. */

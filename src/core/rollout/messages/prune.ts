@@ -101,6 +101,8 @@ export const CONFIRMATIONS = {
   NoObjectsInGit: () => "Git contains no objects",
   LimitExceeded: () => "prune limit exceeded",
   LimitCounts: ({ detail }: With<"detail">) => ` ${detail}`,
+  LastWorkload: ({ object }: With<"object">) =>
+    `the stack would have no workload left, and ${object} has no successor`,
   PruningWasOff: ({ stack }: With<"stack">) =>
     `pruning was off before the move from stack ${stack}`,
   AbandonedData: ({ object }: With<"object">) =>

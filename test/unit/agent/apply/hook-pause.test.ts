@@ -127,7 +127,7 @@ describe("what a pre-hook edits or deletes", () => {
   test("is restored in its sync wave, while an object that is already applied is enforced", async () => {
     const db = deployment("db");
     const late = withMetadata(OTHER, { annotations: syncWave(1) });
-    const stack = new FakeHookStack();
+    const stack = new FakeHookStack(["prune: { limit: { percent: 100 } }"]);
     stack.commit(app(1), late);
     await stack.sync();
     stack.commit(STOP, app(2), db, late);

@@ -95,6 +95,6 @@ it("reports a hook deleted by its delete policy as finished, not as removed from
   finishJobs(fake, []);
   await passOrRestart(fake);
   expect(fake.reconciler.status.orphans.map((each) => explainOrphan(each))).toEqual([
-    "finished hook, deleted",
+    "finished hook, being deleted",
   ]);
 });

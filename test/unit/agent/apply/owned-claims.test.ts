@@ -41,7 +41,8 @@ interface Case {
 }
 
 async function removeFromGit({ removed, others = () => [], listError }: Case) {
-  const stack = openFakeStack();
+  // Without a limit, the removal of the last workload asks nothing.
+  const stack = openFakeStack({ config: ["prune: { limit: { percent: 100 } }"] });
   const { clock, cluster, reconciler, source } = stack;
   const key = objectKey(idOf(removed));
   const manifest = { ...removed, metadata: { name: key.split("/").at(-1) } };

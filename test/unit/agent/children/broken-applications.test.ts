@@ -99,7 +99,10 @@ test.each<[string, Record<string, string>, Record<string, string>, string]>([
   const agent = await runArgoParent({ ...WEB, ...ORPHANS, ...files }, SETTINGS);
   // An application that the commit leaves alone holds even less.
   const old = files["clusters/prod/old.yaml"]?.replace('"odd":true', '"odd":1');
-  await agent.push({ ...REMOVAL, ...changes, ...(old && { "clusters/prod/old.yaml": old }) });
+  await agent.push(
+    { ...REMOVAL, ...changes, ...(old && { "clusters/prod/old.yaml": old }) },
+    "Remove them\n\nLockstep-Confirm-Prune: web",
+  );
   const { orphans = [] } = agent.statusOf("web") ?? {};
   expect(
     orphans

@@ -258,7 +258,10 @@ describe("a child that stays declared", () => {
 
   test("prunes a single StatefulSet as any stack does", async () => {
     const agent = await runDatabase();
-    await agent.push({ "db/data.yaml": null });
+    await agent.push({
+      "db/data.yaml": null,
+      "db/web.yaml": manifest("apps/v1", "Deployment", {}),
+    });
     expect(agent.deletes()).toEqual([STATEFUL_SET]);
   });
 
@@ -310,7 +313,10 @@ describe.each([
       const files = { ...chart, "clusters/prod/other.yaml": configMapText("other", "1") };
       const agent = await runParent(files, { ...settings, namespace: "shop" }, manager);
       const before = live(agent, SECRET_ID)?.["data"];
-      await agent.push(Object.fromEntries(Object.keys(chart).map((path) => [path, null])));
+      await agent.push(
+        Object.fromEntries(Object.keys(chart).map((path) => [path, null])),
+        CONFIRM_PRUNE_COMMIT_MESSAGE,
+      );
       expect(agent.deletes().join()).toMatch(/Deployment|StatefulSet/);
       await agent.restart();
       await agent.clock.advance(60_000);

@@ -127,7 +127,10 @@ test.each([
   const files = { ...FILES, "y/claim.yaml": CLAIM, ...declare(argo("x"), argo("y")) };
   const agent = await runArgoParent(files, SETTINGS);
   await agent.push({ "x/b.yaml": NAMELESS, "x/c.yaml": text });
-  await agent.push({ "y/gone.yaml": null, "y/claim.yaml": null });
+  await agent.push(
+    { "y/gone.yaml": null, "y/claim.yaml": null },
+    "Remove them\n\nLockstep-Confirm-Prune: y",
+  );
   const orphans = agent.statusOf("y")?.orphans.map(({ id }) => id.replace(/.*\//, ""));
   expect(orphans?.join()).toBe(held);
 });

@@ -3,6 +3,7 @@ import { progressLines } from "../../../../src/cli/progress/lines.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { OrphanStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { explainOrphan } from "../../../../src/core/report/messages/outcomes.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
 function orphan(name: string, action: OrphanStatus["action"], reason: string): OrphanStatus {
@@ -35,13 +36,21 @@ test.each<Row>([
     title: "a held orphan that is deleted",
     from: [orphan("a", "hold", "too many")],
     to: [orphan("a", "prune", "")],
-    expected: ["prune: ConfigMap/shop/a: no longer in Git, deleted"],
+    expected: ["prune: ConfigMap/shop/a: no longer in Git, being deleted"],
+  },
+  {
+    title: "an orphan that is gone",
+    from: [orphan("a", "prune", ""), orphan("b", "prune", "")],
+    to: [orphan("b", "prune", "")],
+    expected: ["prune: ConfigMap/shop/a: deleted"],
   },
   {
     title: "a delete that loses data",
     from: [],
     to: [{ ...orphan("a", "prune", ""), dataLoss: "all of it" }],
-    expected: ["prune: ConfigMap/shop/a: no longer in Git, deleted; this deletes data: all of it"],
+    expected: [
+      "prune: ConfigMap/shop/a: no longer in Git, being deleted; this deletes data: all of it",
+    ],
   },
 ])("the progress line for $title", ({ from, to, expected }) => {
   const before = stackStatus({ inSync: false, orphans: from });
@@ -62,4 +71,12 @@ test("orphans that are held for the same reason are listed under one line", () =
     "    ConfigMap/shop/b",
     "",
   ]);
+});
+
+test.each([
+  [{}, "to be deleted once the stack is resumed"],
+  [{ manual: true }, "to be deleted once the stack is approved"],
+] as const)("a suspended stack does not call its orphans deleted (%j)", (cause, expected) => {
+  const suspended = { reason: "", since: "", until: "", ...cause };
+  expect(explainOrphan(orphan("a", "prune", ""), { suspended })).toContain(expected);
 });

@@ -234,7 +234,7 @@ test("the full status lists the worst findings first", () => {
     Job/shop/init               Done         1.0.0
   drift: Deployment/shop/web: kubectl-edit changed spec.replicas from 3 to 5, 2m ago. Reverted
   prune: ConfigMap/shop/old: no longer in Git, but kept: pruning is off
-  prune: ConfigMap/shop/older: no longer in Git, deleted
+  prune: ConfigMap/shop/older: no longer in Git, being deleted
   warning: b.yaml:2:1: status is not sent
   warning: a list failed
 

@@ -17,6 +17,15 @@ export function checkConfirmation(subject: PruneSubject): PruneCheck {
   return request === undefined ? PASS : holdUntilConfirmed(subject, request, "event");
 }
 
+/** Holds all prunes of a stack that would have no workload left, until they are confirmed. */
+export function checkLastWorkload(subject: PruneSubject): PruneCheck {
+  const { lastWorkload: object } = subject.inputs;
+  if (object === undefined) return PASS;
+  const { snapshot } = subject.context;
+  const { parts } = requestFor([{ code: "LastWorkload", object }], snapshot.rules.name, snapshot);
+  return holdUntilConfirmed(subject, parts, "event");
+}
+
 /** @param request Why confirmation is needed, and which commit trailer gives it. */
 export function holdUntilConfirmed(
   { orphan: { key, ref }, inputs, context }: PruneSubject,

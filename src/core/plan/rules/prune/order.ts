@@ -1,6 +1,7 @@
 import type { RuleList } from "../rule.ts";
 import { checkDeleteBackoff } from "./backoff.ts";
-import { checkConfirmation } from "./confirmation.ts";
+import { checkConfirmation, checkLastWorkload } from "./confirmation.ts";
+import { checkData, checkLikelyData } from "./data.ts";
 import { checkDeleteHooks } from "./delete-hooks.ts";
 import { checkDependents } from "./dependents.ts";
 import { checkFailedLists } from "./failed-lists.ts";
@@ -10,7 +11,6 @@ import { checkIgnoredFile } from "./ignored-files.ts";
 import { checkInvalidOrder } from "./invalid-order.ts";
 import { checkMissingRights } from "./missing-rights.ts";
 import { checkLeavingAccounts, checkOtherStacks } from "./other-stacks.ts";
-import { checkOwnedClaims, checkUsualClaimOwner } from "./owned-claims.ts";
 import { checkPendingHooks } from "./pending-hooks.ts";
 import { checkPodUse } from "./pod-use.ts";
 import { checkProbableMove } from "./probable-move.ts";
@@ -47,9 +47,10 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkFamilyPlans,
     checkConfirmation,
     checkIgnoredFile,
-    checkUsualClaimOwner,
+    checkLikelyData,
     checkServingPods,
     checkProbableMove,
+    checkLastWorkload,
     checkChildRemoval,
     checkReplacingStack,
     checkDependents,
@@ -60,7 +61,7 @@ export const PRUNE_RULES: RuleList<PruneSubject, PruneHold> = {
     checkStackRollouts,
     checkPodUse,
     checkRollouts,
-    checkOwnedClaims,
+    checkData,
     checkOtherStacks,
     checkDeleteHooks,
   ],

@@ -44,8 +44,9 @@ test("a Canary whose target stays is pruned only after a confirmation", async ()
 });
 
 test("a Canary that is removed with its target needs no confirmation", async () => {
-  const stack = await open("Succeeded", WEB);
-  await stack.commit(OTHER);
+  const api = deployment("api");
+  const stack = await open("Succeeded", WEB, api);
+  await stack.commit(OTHER, api);
   expect(outcomeOf(stack)).toBe("deleted");
 });
 

@@ -184,6 +184,7 @@ test.each([
     stack.cluster.put({ ...live, metadata: { ...objectAt(live, "metadata"), finalizers } });
     await stack.report(`${kind}/shop/web`, { phase: "Succeeded" });
     await stack.commit(OTHER);
+    await stack.confirmPrune();
     expect(stack.deletes.map(({ isBackground }) => isBackground)).toEqual([expected]);
   },
 );

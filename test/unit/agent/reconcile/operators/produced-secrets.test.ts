@@ -50,6 +50,7 @@ test.each([
     await stack.commit(OTHER, web());
     expect(stack.status.inSync).toBe(!waits);
     await stack.commit(OTHER);
+    await stack.confirmPrune();
     expect(stack.deletes).toHaveLength(waits ? 1 : 2);
     stack.cluster.remove("Pod/shop/web-0");
     await stack.settle(60_000);

@@ -154,10 +154,10 @@ function keepsEdit(manager: string, patch: JsonObject, id = "ConfigMap/shop/web"
   };
 }
 
-function prunes(id: string) {
+function prunes(id: string, message?: string) {
   return async (agent: Agent, app: App): Promise<boolean> => {
     expect(agent.has(id)).toBe(true);
-    await agent.push(filesOf({ ...app, objects: [configMap("web")] }));
+    await agent.push(filesOf({ ...app, objects: [configMap("web")] }), message);
     return !agent.has(id);
   };
 }
@@ -213,7 +213,10 @@ const WITH_KEY: readonly KeyCase[] = [
       code: "ProtectedKindsKept",
       app: { kind, objects: [configMap("web"), CLAIM] },
       value: "PersistentVolumeClaim",
-      behavesAsBefore: prunes("PersistentVolumeClaim/shop/data"),
+      behavesAsBefore: prunes(
+        "PersistentVolumeClaim/shop/data",
+        "Remove it\n\nLockstep-Confirm-Prune: prod",
+      ),
     },
   ]),
   {

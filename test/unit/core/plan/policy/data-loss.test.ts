@@ -1,5 +1,10 @@
 import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { SAFE_TO_DELETE } from "../../../../../src/core/catalogue/datastores/safe-to-delete.ts";
+import { parseExpression } from "../../../../../src/core/catalogue/expression/parser.ts";
+import { parseKind } from "../../../../../src/core/model/object/object-id.ts";
 import type { StackRules } from "../../../../../src/core/plan/model/snapshot.ts";
+import { assessData } from "../../../../../src/core/plan/policy/data-loss.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
@@ -36,4 +41,52 @@ test.each<[string, string, Partial<StackRules>, boolean]>([
   const live = before.map((each) => appliedAt(each));
   const { orphans } = planWithQueryResults(snapshotOf({ git: [kept], before, live, rules })).plan;
   expect(orphans.map(({ dataLoss }) => dataLoss !== undefined)).toEqual([isLoss]);
+});
+
+const FINALIZED = "metadata: {finalizers: [example.org/cleanup]}";
+const BUCKET = "Bucket.s3.aws.upbound.io";
+
+function annotated(annotation: string): string {
+  return `metadata: {finalizers: [example.org/cleanup], annotations: {${annotation}}}`;
+}
+
+test.each([
+  ["Store.example.org", FINALIZED, "unknown"],
+  ["Store.example.org", "metadata: {finalizers: [foregroundDeletion]}", "none"],
+  ["Store.example.org", "spec: {nodes: [{storage: {size: 1Gi}}]}", "unknown"],
+  ["Store.example.org", "spec: {persistence: {enabled: false, storageClass: fast}}", "none"],
+  ["Service", FINALIZED, "none"],
+  ["Certificate.cert-manager.io", FINALIZED, "none"],
+  ["Gateway.gateway.networking.k8s.io", FINALIZED, "none"],
+  ["ProviderConfig.aws.upbound.io", FINALIZED, "none"],
+  ["Prometheus.monitoring.coreos.com", FINALIZED, "none"],
+  ["Prometheus.monitoring.coreos.com", "spec: {storage: {volumeClaimTemplate: {}}}", "unknown"],
+  [BUCKET, FINALIZED, "unknown"],
+  [BUCKET, `${FINALIZED}, spec: {deletionPolicy: Delete, managementPolicies: ["*"]}`, "unknown"],
+  [BUCKET, `${FINALIZED}, spec: {deletionPolicy: Orphan}`, "none"],
+  [BUCKET, `${FINALIZED}, spec: {deletionPolicy: Orphan, managementPolicies: ["*"]}`, "none"],
+  [BUCKET, `${FINALIZED}, spec: {deletionPolicy: Orphan, managementPolicies: [Delete]}`, "unknown"],
+  [BUCKET, `${FINALIZED}, spec: {managementPolicies: [Observe, Create]}`, "none"],
+  ["Bucket.s3.services.k8s.aws", annotated("services.k8s.aws/deletion-policy: delete"), "unknown"],
+  ["Bucket.s3.services.k8s.aws", annotated("services.k8s.aws/deletion-policy: retain"), "none"],
+  ["Store.example.org", annotated("services.k8s.aws/deletion-policy: retain"), "unknown"],
+  [
+    "SQLInstance.sql.cnrm.cloud.google.com",
+    annotated("cnrm.cloud.google.com/deletion-policy: abandon"),
+    "none",
+  ],
+  ["Database.postgresql.cnpg.io", FINALIZED, "none"],
+  ["Database.postgresql.cnpg.io", `${FINALIZED}, spec: {databaseReclaimPolicy: delete}`, "unknown"],
+  ["PersistentVolume", "spec: {persistentVolumeReclaimPolicy: Retain}", "stays"],
+  ["PersistentVolume", "spec: {persistentVolumeReclaimPolicy: Delete}", "lost"],
+  ["PersistentVolumeClaim", "status: {phase: Pending}", "stays"],
+  ["PersistentVolumeClaim", "spec: {volumeName: a}, status: {phase: Bound}", "lost"],
+])("the data of a %s with %s: %s", (key, fields, fate) => {
+  const { group, kind } = parseKind(key);
+  const live = { apiVersion: group ? `${group}/v1` : "v1", kind, ...parse(`{${fields}}`) };
+  expect(assessData(live, {}).kind).toBe(fate);
+});
+
+test("each condition under which a kind is safe to delete is a valid expression", () => {
+  expect(SAFE_TO_DELETE.filter(({ when }) => when && !parseExpression(when).ok)).toEqual([]);
 });

@@ -173,7 +173,7 @@ describe("an object that is removed from Git", () => {
       ],
     },
     {
-      title: "is deleted if the configuration allows its protected kind",
+      title: "needs a confirmation if the configuration allows its protected kind",
       snapshot: {
         git: [manifestInGit],
         live: liveObjectsOf(manifestInGit, claim),
@@ -186,7 +186,9 @@ describe("an object that is removed from Git", () => {
           },
         },
       },
-      lines: ["delete orphan PersistentVolumeClaim/shop/data: removed from Git"],
+      lines: [
+        "hold orphan PersistentVolumeClaim/shop/data: NeedsConfirmation(Held(it may hold data), AddTrailer(shop, Lockstep-Confirm-Prune), LapsesWithCommit, RunConfirm(shop, 2222222222))",
+      ],
     },
     {
       title: "is kept if pruning is off",

@@ -123,7 +123,8 @@ describe("whether an orphan waits for a live object that another stack saw in it
       live: [appliedAt(manifestInGit, NEW_COMMIT), orphan],
       otherStacks: [billingWith(...billingObjects)],
     };
-    const { plan, lines } = planWithQueryResults(snapshotOf(snapshot));
+    const confirmed = { ...snapshotOf(snapshot), confirmedPrune: NEW_COMMIT };
+    const { plan, lines } = planWithQueryResults(confirmed);
     const lastLine = lines.at(-1) ?? "";
     expect(waitsFor === undefined ? lastLine.startsWith("delete orphan") : lastLine).toEqual(
       waitsFor === undefined

@@ -123,9 +123,12 @@ test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not
 test("a workload is pruned before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
-  const { plan } = planWithQueryResults(snapshotWithOrphans(config, web), {
-    pods: [liveWorkload("Pod", MOUNT)],
-  });
+  const { plan } = planWithQueryResults(
+    { ...snapshotWithOrphans(config, web), confirmedPrune: NEW_COMMIT },
+    {
+      pods: [liveWorkload("Pod", MOUNT)],
+    },
+  );
   expect(plan.orphans).toMatchObject([
     { action: "hold" },
     { action: "prune", step: { after: [] } },

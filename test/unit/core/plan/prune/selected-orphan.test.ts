@@ -24,7 +24,10 @@ test.each([
   ["a webhook", [service, webhook]],
 ])("an orphan is pruned although %s in Git selects its pods", (_name, git) => {
   const live = [...git.map((each) => appliedAt(each, NEW_COMMIT)), appliedAt(orphan, OLD_COMMIT)];
-  const { plan } = planWithQueryResults(snapshotOf({ git, before: [...git, orphan], live }));
+  const { plan } = planWithQueryResults({
+    ...snapshotOf({ git, before: [...git, orphan], live }),
+    confirmedPrune: NEW_COMMIT,
+  });
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([
     { action: "prune", reason: "removed from Git" },
   ]);
