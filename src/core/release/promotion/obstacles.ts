@@ -1,7 +1,7 @@
 import type { PromotionStatus, StackStatus } from "../../report/documents/status-document.ts";
 import { isStackOff, withoutReady } from "../../report/documents/status-predicates.ts";
 import { assess, withVerdict } from "../../report/verdict/assessment.ts";
-import type { Effects } from "../../report/verdict/effects.ts";
+import type { Effects, Reason } from "../../report/verdict/effects.ts";
 import type { Message } from "../../rollout/messages/message.ts";
 import type { KnownStack } from "./soak.ts";
 
@@ -55,6 +55,13 @@ export function assessPromotionHealth(status: StackStatus): PromotionHealth {
   };
 }
 
+/** The objects are ready despite these, and waiting ends none of them. */
+const LASTING_REASONS: ReadonlySet<Reason> = new Set([
+  "ScaledToZero",
+  "VersionSkew",
+  "PruneSkipped",
+]);
+
 /** Whether a stack has rolled out its content, and is unready only for a routine event such as a scale-up. */
 export function isOnlyPaused(
   status: StackStatus,
@@ -65,7 +72,8 @@ export function isOnlyPaused(
     newest.healthy !== undefined &&
     findHold(status) === undefined &&
     status.problems.length === 0 &&
-    status.orphans.every(({ action }) => action === "keep")
+    status.orphans.every(({ action }) => action === "keep") &&
+    !assess(status).reasons.some((each) => LASTING_REASONS.has(each))
   );
 }
 

@@ -1,7 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { checkCommit } from "../../../../src/agent/operations/wait.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
+import {
+  assessPromotionHealth,
+  isOnlyPaused,
+} from "../../../../src/core/release/promotion/obstacles.ts";
 import { describeCommitStatuses } from "../../../../src/core/report/history/commit-status.ts";
 import { describeStack } from "../../../../src/core/report/messages/overview.ts";
 import { healthOfStatus } from "../../../../src/core/report/status/health.ts";
@@ -188,6 +191,8 @@ test("a workload that nothing scales up from zero needs a person", async () => {
   await shop.wait();
   expect(await shop.deploy()).toEqual(NOT_LIVE);
   expect(assess(shop.stackOf("api").status).reasons).toEqual(["ScaledToZero"]);
+  const proven = { content: "a", records: [{ content: "a", healthy: "2026-01-01T00:00:00Z" }] };
+  expect(isOnlyPaused(shop.stackOf("api").status, proven)).toBe(false);
   scale(1);
   expect(await shop.deploy()).toEqual(IN_SYNC);
 });
