@@ -67,6 +67,9 @@ export class ReleaseSurroundings {
     function releasesOf(name: string): NearbyStack["releases"] {
       return listReleases(registry.get(name)?.rollouts.history ?? [], nowMs);
     }
+    function watchedOf(name: string): NearbyStack["watched"] {
+      return registry.get(name)?.rollouts.history[0]?.watch?.workloads ?? [];
+    }
     const names = stacks.current.all.map(({ name }) => name);
     const further = new Set(
       [
@@ -86,7 +89,8 @@ export class ReleaseSurroundings {
       if (stacks.current.withDependencies([other]).some(({ name }) => name === config.name)) {
         return [];
       }
-      const changed = (stack.rollouts.history[0]?.watch?.workloads ?? []).filter(
+      const watched = watchedOf(other.name);
+      const changed = watched.filter(
         ({ endedAt }) => endedAt === undefined || isWithin(nowMs, endedAt, rules),
       );
       const { objects } = stack.ownStatus;
@@ -96,13 +100,23 @@ export class ReleaseSurroundings {
         edges: theirDesired.graph.edges,
         rollouts: new Map([...theirs].filter(([id]) => members.has(id))),
         objects,
+        manifests: theirDesired.manifests,
+        watched,
         changed: new Set(changed.map(({ id }) => id)),
         releases: releasesOf(other.name),
       };
     });
-    const { objects } = status;
-    const own = { edges: desired.graph.edges, rollouts, objects, changed: new Set<string>() };
-    return [...others, { ...own, relation: "own", releases: releasesOf(config.name) }];
+    const own: NearbyStack = {
+      relation: "own",
+      edges: desired.graph.edges,
+      rollouts,
+      objects: status.objects,
+      manifests: desired.manifests,
+      watched: watchedOf(config.name),
+      changed: new Set(),
+      releases: releasesOf(config.name),
+    };
+    return [...others, own];
   }
 
   /**

@@ -96,7 +96,7 @@ export function findBlame(facts: Incident): Answer {
   const bystanders = facts.bystanders.toSorted(
     (a, b) => Number(a.upAtMs !== undefined) - Number(b.upAtMs !== undefined),
   );
-  const incident = withoutVictims({ ...facts, bystanders });
+  const incident = withoutVictims(withoutFailedStarts({ ...facts, bystanders }));
   const { suspect } = incident;
   for (const row of ROWS) {
     const answer = row(incident);
@@ -131,24 +131,45 @@ function withRelease(evidence: string, incident: Incident): string {
 }
 
 /**
+ * A dependency is evidence only if it was serving, and stopped. One that is starting has until it stalls,
+ * because its callers may crash until it is there.
+ */
+function withoutFailedStarts(incident: Incident): Incident {
+  return without(
+    incident,
+    ({ failedStart, id, relation }) =>
+      relation === "dependency" &&
+      (failedStart === "first" ||
+        (failedStart === "later" && incident.suspect?.changed.has(id) === true)),
+  );
+}
+
+/**
  * A neighbour that fails after a changed workload is its victim, and no evidence. In an outage, any of
  * them may notice first, so one that looks cut off has until the deadline to recover.
  */
 function withoutVictims(incident: Incident): Incident {
-  const { bystanders, firstExit, isOverdue, looksCutOff, onsetsMs, previous, wasReady } = incident;
+  const { firstExit, isOverdue, looksCutOff, onsetsMs, wasReady } = incident;
   if (looksCutOff && !isOverdue) return incident;
   const failedAtMs = wasReady ? Math.min(...onsetsMs) : Date.parse(firstExit?.at ?? "");
   const afterMs = failedAtMs + (looksCutOff ? SKEW_MS : 0);
-  const victims = bystanders.filter(
+  return without(
+    incident,
     (each) =>
       each.relation === "neighbour" &&
       each.onsetsMs.length > 0 &&
       Math.min(...each.onsetsMs) > afterMs,
   );
+}
+
+/** Drops some bystanders, and an earlier answer that named one of them. */
+function without(incident: Incident, isNoEvidence: (bystander: Bystander) => boolean): Incident {
+  const { bystanders, previous } = incident;
+  const dropped = bystanders.filter(isNoEvidence);
   return {
     ...incident,
-    bystanders: bystanders.filter((each) => !victims.includes(each)),
-    previous: victims.some(({ id }) => id === previous?.object) ? undefined : previous,
+    bystanders: bystanders.filter((each) => !dropped.includes(each)),
+    previous: dropped.some(({ id }) => id === previous?.object) ? undefined : previous,
   };
 }
 

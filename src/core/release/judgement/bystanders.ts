@@ -1,7 +1,9 @@
 import { findReachable, sortedUnique } from "../../model/base/collections.ts";
-import type { JsonObject } from "../../model/object/json.ts";
+import { type JsonObject, numberAt } from "../../model/object/json.ts";
 import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { hasNeverRolledOut } from "../../plan/policy/claimed-data.ts";
+import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { stayUpMsOf } from "../../rollout/crashes/recovery.ts";
 import {
@@ -23,6 +25,8 @@ import { mayRunPods } from "./kinds.ts";
 
 /** An earlier pod is well once it has been ready for this long. In an outage, probes end a run sooner. */
 export const WELL_MS = 60_000;
+/** A controller creates the first pods of a workload, or the slices of a Service, within this time. */
+const CREATED_WITH_MS = 10_000;
 
 /** What the last pass of a stack has seen. */
 export interface NearbyStack {
@@ -31,6 +35,10 @@ export interface NearbyStack {
   readonly edges: readonly Edge[];
   readonly rollouts: ReadonlyMap<string, RolloutStatus>;
   readonly objects: readonly ObjectStatus[];
+  /** Its objects as Git declares them. */
+  readonly manifests: readonly { readonly id: ObjectId; readonly body: JsonObject }[];
+  /** The workloads that its newest rollout watches. */
+  readonly watched: readonly WatchedWorkload[];
   /** The workloads that its own recent rollouts have changed. */
   readonly changed: ReadonlySet<string>;
   readonly releases: readonly NearbyRelease[];
@@ -52,6 +60,13 @@ interface Trouble {
   readonly upAtMs?: number;
   /** It wants pods and has no ready one, or its operator reports a failure. */
   readonly isOut?: boolean;
+  /**
+   * Set if it has stalled with pods that have never been ready.
+   * - `first`: it has had no others.
+   * - `beside-ready`: they are those of a rollout, and the earlier ones still serve.
+   * - `later`: they have taken the place of others.
+   */
+  readonly failedStart?: "first" | "beside-ready" | "later";
 }
 
 /** Another workload or a Service that is in trouble, or was so in the last minutes. */
@@ -116,11 +131,13 @@ export function indexBystanders(
       const isCaller = ids.some((each) => needed.has(each));
       if (isCaller && !isTarget) return [];
       // If each names the other, either may have broken the other.
-      return { ...trouble, relation: isTarget && !isCaller ? "dependency" : "neighbour" };
+      if (!isTarget || isCaller) return { ...trouble, relation: "neighbour" };
+      return trouble.failedStart === "beside-ready" ? [] : { ...trouble, relation: "dependency" };
     });
     const services = foreign.flatMap(({ service, sinceMs }): Bystander | [] => {
       const id = objectKey(idOf(service));
-      return targets.has(id) ? { id, relation: "dependency", onsetsMs: [sinceMs] } : [];
+      if (!targets.has(id) || beganWith(service, sinceMs)) return [];
+      return { id, relation: "dependency", onsetsMs: [sinceMs] };
     });
     const releases = views.flatMap((view) =>
       view.releases.filter(
@@ -156,7 +173,7 @@ export function findEarlierWellTime(
 ): number | undefined {
   const timesMs = listOldPods(rollout)
     .filter((pod) => Date.parse(createdAt(pod)) < beforeMs)
-    .filter((pod) => conditionStatus(pod, "Ready") === "True")
+    .filter(isReady)
     .flatMap((pod) => readinessChangeMsOf(pod) ?? []);
   const sinceMs = Math.min(...timesMs);
   return nowMs >= sinceMs + WELL_MS ? sinceMs : undefined;
@@ -170,7 +187,7 @@ export function listRecoveredOldPods(
   return listOldPods(rollout).flatMap((pod) => {
     const readyAtMs = readinessChangeMsOf(pod) ?? nowMs;
     const hasLasted = listContainers(pod).every((each) => nowMs >= readyAtMs + stayUpMsOf(each));
-    const hasRecovered = hasLasted && conditionStatus(pod, "Ready") === "True";
+    const hasRecovered = hasLasted && isReady(pod);
     return hasRecovered ? { createdAtMs: Date.parse(createdAt(pod)), readyAtMs } : [];
   });
 }
@@ -191,11 +208,58 @@ export function onsetsOf({ crashes, outage }: ObjectStatus): readonly number[] {
   return times.flatMap((each) => (each === undefined ? [] : Date.parse(each)));
 }
 
-function listTroubles({ objects, rollouts }: NearbyStack): readonly Trouble[] {
-  const statuses = new Map(objects.map((each) => [each.id, each]));
-  return [...rollouts].flatMap(([id, rollout]) =>
-    mayRunPods(id) ? (readTrouble(id, statuses.get(id), rollout) ?? []) : [],
+function listTroubles(view: NearbyStack): readonly Trouble[] {
+  const statuses = new Map(view.objects.map((each) => [each.id, each]));
+  return [...view.rollouts].flatMap(([id, rollout]) => {
+    const status = statuses.get(id);
+    const trouble = mayRunPods(id) ? readTrouble(id, status, rollout) : undefined;
+    if (trouble === undefined || (isScaledToZero(rollout) && isZeroByGit(id, view))) return [];
+    const failedStart = status && findFailedStart(status, rollout);
+    if (failedStart === undefined) return trouble;
+    // What a rollout has stopped is no outage, and matters only to trouble that began with it.
+    return { ...trouble, failedStart, ...(hasNeverRolledOut(rollout.object) && { isOut: false }) };
+  });
+}
+
+/** Whether Git asks for no pods, or a rollout has found or left a workload without any. */
+function isZeroByGit(id: string, { manifests, watched }: NearbyStack): boolean {
+  // A custom resource has no `replicas`, and any of its fields may tell its operator to stop the pods.
+  const { endedAt, idleSince, replicas = 0 } = watched.find((each) => each.id === id) ?? {};
+  if (replicas === 0 && idleSince !== undefined && idleSince <= (endedAt ?? idleSince)) return true;
+  return manifests.some(
+    (each) => numberAt(each.body, "spec", "replicas") === 0 && objectKey(each.id) === id,
   );
+}
+
+function findFailedStart(
+  { outage, phase }: ObjectStatus,
+  rollout: RolloutStatus,
+): Trouble["failedStart"] {
+  const wasReady = outage !== undefined && outage.symptom !== "cannot-start";
+  if (phase !== "Stalled" || wasReady) return undefined;
+  const { object } = rollout;
+  const pods = listLivePods(rollout);
+  if (pods.some(isReady)) return hasNeverRolledOut(object) ? "beside-ready" : undefined;
+  // Without pods, only its operator can tell since when it is not ready.
+  const timesMs =
+    pods.length === 0
+      ? [readinessChangeMsOf(object) ?? Infinity]
+      : pods.map((pod) => Date.parse(createdAt(pod)));
+  return timesMs.every((atMs) => beganWith(object, atMs)) ? "first" : "later";
+}
+
+function beganWith(object: JsonObject, atMs: number): boolean {
+  return atMs <= Date.parse(createdAt(object)) + CREATED_WITH_MS;
+}
+
+function listLivePods(rollout: RolloutStatus): readonly JsonObject[] {
+  return listWorkloads(rollout)
+    .flatMap((each) => findLivePods(each))
+    .filter(isLongRunning);
+}
+
+function isReady(pod: JsonObject): boolean {
+  return conditionStatus(pod, "Ready") === "True";
 }
 
 function readTrouble(
@@ -221,15 +285,14 @@ function readTrouble(
 
 /** Set if no pod is ready, as during a drain, or after the workloads were scaled to zero. */
 function findAbsence(rollout: RolloutStatus): Omit<Trouble, "id"> | undefined {
-  const workloads = listWorkloads(rollout);
-  const pods = workloads.flatMap((each) => findLivePods(each)).filter(isLongRunning);
-  if (pods.some((pod) => conditionStatus(pod, "Ready") === "True")) return undefined;
+  const pods = listLivePods(rollout);
+  if (pods.some(isReady)) return undefined;
   if (!isScaledToZero(rollout)) {
     const onsetsMs = pods.flatMap((pod) => readinessChangeMsOf(pod) ?? []);
     return pods.length === 0 ? undefined : { onsetsMs, isOut: true };
   }
   // The controller last wrote the status when the pods went.
-  const onsetsMs = workloads.flatMap(({ object }) =>
+  const onsetsMs = listWorkloads(rollout).flatMap(({ object }) =>
     generationOf(object) === 1 ? [] : (findWriteTime(object, "status") ?? []),
   );
   return onsetsMs.length === 0 ? undefined : { onsetsMs };

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
+import { listAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import type { Behavior } from "./pod.ts";
 import { ReleaseWorld } from "./world.ts";
@@ -7,14 +8,14 @@ import { ReleaseWorld } from "./world.ts";
 const CANNOT_START = { failedStarts: Infinity };
 const LATE_CRASH = { crash: { kind: "late-crash", afterMs: 25_000 } } as const;
 
-/** `api` mounts the Secret `password`, and does not declare that it needs `db`. */
-async function install(forMs = 700_000) {
+/** `api` mounts the Secret `password`. By default, it does not declare that it needs `db`. */
+async function install(forMs = 700_000, isDeclared = false) {
   const world = new ReleaseWorld(0, {
     gate: "none",
     parts: ["db", "api", "flags"],
     rateWindowMs: 0,
     replicas: 1,
-    wiring: { isDeclared: false, reads: "volume", isJobHarmless: false },
+    wiring: { isDeclared, reads: "volume", isJobHarmless: false },
   });
   onTestFinished(() => world.close());
   world.deployments.api.keepsOldPods = true;
@@ -168,4 +169,45 @@ test("a first rollout stays failed while its old pod keeps crashing", async () =
   await release(world, CANNOT_START);
   expect(await goesBack(world, 900_000)).toBe(false);
   expect(world.records.at(-1)?.failedLate).toBe(true);
+});
+
+/** The simulated controller records no time for its writes of the status. */
+function stampStatusWrites(world: ReleaseWorld) {
+  const store = world.store.bind(world);
+  world.store = (key, object) => {
+    if (key !== world.deployments.db.key || object === undefined) return store(key, object);
+    const time = formatTime(world.clock.now());
+    const entry = { manager: "controller", operation: "Update", subresource: "status", time };
+    const others = listAt(object, "metadata", "managedFields").filter(
+      (each) => textAt(each, "subresource") !== "status",
+    );
+    const managedFields = [...others, { ...entry, fieldsV1: { "f:status": {} } }];
+    return store(key, { ...object, metadata: { ...objectAt(object, "metadata"), managedFields } });
+  };
+}
+
+test.each([
+  ["changes a db that Git has scaled to zero", { stop: 1 }, { db: 2 }],
+  ["scales db to zero", {}, { stop: 1 }],
+])("a crashing release goes back although its commit %s", async (_, before, change) => {
+  const world = await install(700_000, true);
+  stampStatusWrites(world);
+  world.git.commit(before);
+  await world.wait(700_000);
+  world.git.commit(change);
+  await release(world, LATE_CRASH);
+  expect(await goesBack(world, 400_000)).toBe(true);
+});
+
+test("a release stays if someone else scales its db to zero", async () => {
+  const world = await install(700_000, true);
+  stampStatusWrites(world);
+  await release(world, {});
+  await world.wait(30_000);
+  world.deployments.db.scaleTo(0);
+  await world.wait(5_000);
+  world.isBroken = (name) => name === "api";
+  world.deployments.api.crash();
+  expect(await goesBack(world, 400_000)).toBe(false);
+  expect(world.statuses[0]?.faults).toMatchObject([{ object: world.deployments.db.key }]);
 });

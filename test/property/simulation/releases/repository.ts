@@ -14,11 +14,19 @@ export type Workload = "db" | "api" | "web" | "oven";
 
 /**
  * What a commit declares. The notes are changes that concern no workload. `pause` is that of `db`,
- * `replicas` those of `api` unless 0, and `hook` the version of the hook's image.
+ * `stop` scales it to zero, `replicas` those of `api` unless 0, and `hook` the version of the hook's image.
  */
 export type Content = Readonly<
   Record<
-    Part | "migration" | "readme" | "shopNote" | "frontNote" | "pause" | "replicas" | "hook",
+    | Part
+    | "migration"
+    | "readme"
+    | "shopNote"
+    | "frontNote"
+    | "pause"
+    | "stop"
+    | "replicas"
+    | "hook",
     number
   >
 >;
@@ -140,7 +148,7 @@ function filesOf(content: Content, { extras, gates, parts, wiring }: Layout): Co
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "db" } }];
   const db = withSpec(
     deployment("db", content.db),
-    content.pause > 0 && { paused: true },
+    { ...(content.pause > 0 && { paused: true }), ...(content.stop > 0 && { replicas: 0 }) },
     extras?.hasClaim && { volumes },
   );
   const files: readonly (readonly [isPresent: boolean, path: string, text: string])[] = [
@@ -202,6 +210,7 @@ export class Repository {
         shopNote: 0,
         frontNote: 0,
         pause: 0,
+        stop: 0,
         replicas: 0,
       }
     );

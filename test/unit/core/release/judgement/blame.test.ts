@@ -79,6 +79,23 @@ test.each<[string, Partial<Incident>, string]>([
   ["a dependency failed later", beside("dependency", 40), "unknown"],
   ["a dependency has long had one bad pod", beside("dependency", -3_600), "commit"],
   ["a dependency has long had no pod", beside("dependency", -3_600, { isOut: true }), "other"],
+  ["a dependency has never run", beside("dependency", -10, { failedStart: "first" }), "commit"],
+  [
+    "that dependency was named while it was starting",
+    { ...beside("dependency", -10, { failedStart: "first" }), ...DB_WAS_NAMED },
+    "commit",
+  ],
+  [
+    "the same commit has stopped a dependency",
+    beside("dependency", -10, { id: "changed", failedStart: "later" }),
+    "commit",
+  ],
+  ["that dependency is still starting", beside("dependency", -10, { id: "changed" }), "other"],
+  [
+    "a dependency's replaced pod cannot start",
+    beside("dependency", -10, { failedStart: "later" }),
+    "other",
+  ],
   ["it has not tried since a dependency recovered", beside("dependency", -10, RECOVERED), "other"],
   [
     "it has failed again since",
