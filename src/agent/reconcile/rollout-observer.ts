@@ -9,9 +9,9 @@ import type { CheckResult } from "../../core/release/judgement/check-result.ts";
 import { checkpointTimeOf } from "../../core/release/judgement/checks.ts";
 import { listTroubled } from "../../core/release/judgement/faults.ts";
 import {
-  DEFAULT_WITHIN_MS,
   type JudgementRules,
   type RolloutObservation,
+  withinMsOf,
 } from "../../core/release/judgement/observation.ts";
 import { assessPromotionHealth } from "../../core/release/promotion/obstacles.ts";
 import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
@@ -64,7 +64,7 @@ export class RolloutObserver {
     const root = analysis.length === 0 ? undefined : stacks.current.get(rootNameOf(config));
     return {
       manager: rules.manager,
-      withinMs: config.onFailure?.within ?? DEFAULT_WITHIN_MS,
+      withinMs: withinMsOf([config]),
       stableForMs: stableFor,
       progressDeadlineMs: rules.progressDeadlineMs,
       checks: analysis.map((each) => ({ ...each, id: objectKeyOfCheck(each, config) })),

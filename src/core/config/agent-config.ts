@@ -380,7 +380,8 @@ interface EnvironmentsConfig {
 
 export interface PromoteConfig {
   readonly branch: string;
-  readonly afterMs: number;
+  /** If `undefined`, a commit waits until its rollouts can no longer fail. */
+  readonly afterMs: number | undefined;
   /**
    * The head branch of the promotion pull request. If `undefined`, Lockstep pushes directly to
    * `branch`.

@@ -184,7 +184,9 @@ describeReal("Promotion through Gitea", () => {
       files: { "fix.md": "fix" },
     });
     const commit = await commitVersion("main", "1.0.0");
-    const staging = await openCluster("staging", "main", { promote: { branch: "production" } });
+    const staging = await openCluster("staging", "main", {
+      promote: { branch: "production", after: "0s" },
+    });
     const agent = staging.start();
     expect((await staging.promotion(commit, "failed")).reason).toContain(
       "cannot fast-forward production",
@@ -215,7 +217,7 @@ describeReal("Promotion through Gitea", () => {
       files: { "fix.md": "fix" },
     });
     const staging = await openCluster("staging", "main", {
-      promote: { branch: "production", pullRequest: true },
+      promote: { branch: "production", after: "0s", pullRequest: true },
       reports: { pullRequest: forge },
     });
     const firstCommit = await commitVersion("main", "1.0.0");

@@ -5,6 +5,7 @@ import { hideInRollout } from "../../../core/drift/proposals/private-values.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
+import { withinMsOf } from "../../../core/release/judgement/observation.ts";
 import type { StoredCandidates } from "../../../core/release/promotion/candidate-log.ts";
 import { listPromotedStacks } from "../../../core/release/promotion/changes.ts";
 import {
@@ -134,6 +135,10 @@ export class Promoter {
     return this.#target ? this.#findRequired(stacks.current, config) : [];
   }
 
+  get #afterMs(): number {
+    return this.#target?.afterMs ?? withinMsOf(this.#requiredStacks);
+  }
+
   async #promoteUntil(signal: AbortSignal, target: Target): Promise<void> {
     while (!signal.aborted) {
       if (this.#requiredStacks.length === 0) this.#setStatus(undefined);
@@ -181,11 +186,12 @@ export class Promoter {
     return commits.length === 0 ? undefined : this.#wave?.read(commits);
   }
 
-  #observe({ afterMs }: Target, reports: readonly WaveReport[]): PromotionFacts | undefined {
+  #observe(target: Target, reports: readonly WaveReport[]): PromotionFacts | undefined {
     const health = this.#monitor.isCurrent
       ? this.#monitor.observe(this.#requiredStacks)
       : undefined;
-    return health && { ...health, afterMs, reports, nowMs: this.#deps.setup.ports.clock.now() };
+    const wait = { afterMs: this.#afterMs, isAfterSet: target.afterMs !== undefined };
+    return health && { ...health, ...wait, reports, nowMs: this.#deps.setup.ports.clock.now() };
   }
 
   /** With `only`, no other candidate is considered. */
@@ -270,7 +276,7 @@ export class Promoter {
     commit: string,
     mayPush: () => boolean,
   ): Promise<Outcome | undefined> {
-    const { afterMs, branch, clusters, git, head } = target;
+    const { branch, clusters, git, head } = target;
     const { notifier, setup } = this.#deps;
     const isMerged = await git.contains(branch, commit);
     if (isMerged === true) return { state: "promoted" };
@@ -290,7 +296,7 @@ export class Promoter {
       changes,
       otherClusters: clusters.map(({ name }) => name).filter((name) => name !== setup.clusterName),
       stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
-      afterMs,
+      afterMs: this.#afterMs,
     });
     return url === undefined ? undefined : { state: "proposed", url };
   }

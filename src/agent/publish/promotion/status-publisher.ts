@@ -4,6 +4,7 @@ import { HIDDEN } from "../../../core/drift/proposals/private-values.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import { withinMsOf } from "../../../core/release/judgement/observation.ts";
 import { assessPromotionHealth } from "../../../core/release/promotion/obstacles.ts";
 import {
   toReportedCommit,
@@ -133,6 +134,7 @@ export class StatusPublisher {
       writtenAt: new Date(setup.ports.clock.now()).toISOString(),
       sequence: await this.#takeSequence(),
       nextWriteSeconds: intervalMs / 1_000,
+      withinSeconds: withinMsOf(this.family) / 1_000,
       ...toReportedHold(health.hold),
       ...wave,
       stacks,

@@ -339,8 +339,10 @@ const waveCluster = section({
 const promote = section({
   branch: text(checkBranch).describe("Branch that healthy commits are promoted to."),
   after: text(checkDuration("0s", "168h"))
-    .prefault("0s")
-    .describe("Time for which a commit must stay healthy, 0s to 168h."),
+    .optional()
+    .describe(
+      "Time for which a commit must stay healthy, 0s to 168h. If unset, the longest `onFailure.within`.",
+    ),
   pullRequest: z
     .boolean()
     .default(false)

@@ -1,4 +1,4 @@
-import type { AnalysisCheck } from "../../config/agent-config.ts";
+import type { AnalysisCheck, StackConfig } from "../../config/agent-config.ts";
 import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -7,7 +7,15 @@ import type { CheckResult } from "./check-result.ts";
 import type { ReadSource } from "./source-changes.ts";
 
 /** How long after its end a rollout may still fail, unless `onFailure.within` is set. */
-export const DEFAULT_WITHIN_MS = 600_000;
+const DEFAULT_WITHIN_MS = 600_000;
+
+/** How long after their end the rollouts of any of these stacks may still fail. */
+export function withinMsOf(stacks: readonly Pick<StackConfig, "onFailure">[]): number {
+  return stacks.reduce(
+    (longestMs, { onFailure }) => Math.max(longestMs, onFailure?.within ?? DEFAULT_WITHIN_MS),
+    0,
+  );
+}
 
 /** An entry of `gates.analysis`, with the id of its object. */
 export interface CheckRule extends Pick<AnalysisCheck, "name" | "every" | "failures"> {

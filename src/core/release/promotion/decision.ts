@@ -46,7 +46,10 @@ export interface FamilyHealth {
 }
 
 export interface PromotionFacts extends FamilyHealth {
+  /** `promote.after`, or else the time in which a rollout of this cluster can still fail. */
   readonly afterMs: number;
+  /** Otherwise another cluster's rollouts must also have outlasted the time in which they can fail. */
+  readonly isAfterSet: boolean;
   readonly nowMs: number;
   /** The reports of `promote.clusters`. */
   readonly reports: readonly WaveReport[];
@@ -194,12 +197,14 @@ function findProgress(
 }
 
 function findWaveHold(commit: string, facts: PromotionFacts): Message | undefined {
-  const { afterMs, nowMs, reports } = facts;
+  const { isAfterSet, nowMs, reports } = facts;
   // A fault needs a person, so it is named before a cluster that is only slow.
   return [
     ...reports.flatMap((each) => findReportFault(each, nowMs) ?? []),
     ...reports.flatMap(({ cluster, content, neighbors }) => {
       if (content.kind !== "valid") return [];
+      const { withinSeconds = 0 } = isAfterSet ? {} : content.file;
+      const afterMs = Math.max(facts.afterMs, withinSeconds * 1_000);
       if (hasRunFiles(content.file, neighbors?.get(commit), afterMs)) return [];
       const entry = content.file.commits.find((each) => each.commit === commit);
       return findWait(entry, content.file, afterMs, cluster) ?? [];

@@ -87,6 +87,8 @@ const statusFileSchema = z.object({
     .exactOptional(),
   /** The time until the next write, if nothing changes. `reports.every` is at most a week. */
   nextWriteSeconds: z.number().min(1).max(604_800),
+  /** The longest `onFailure.within` of its stacks, which is at most a day. */
+  withinSeconds: z.number().min(0).max(86_400).exactOptional(),
   /** Why no commit may be promoted: a suspension, rollback, hot-fix, skipped object or check. */
   hold: z.string().exactOptional(),
   /** The stack that `hold` is about. */

@@ -10,8 +10,9 @@ import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
 
 function openPromotingStack({
   config = [],
+  after = "after: 1m",
   ...options
-}: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
+}: NonNullable<Parameters<typeof openFakeStack>[0]> & { after?: string } = {}) {
   const promotedCommits: string[] = [];
   const promotion = {
     contains: async () => false,
@@ -23,7 +24,7 @@ function openPromotingStack({
   const fake = openFakeStack({
     ...options,
     promotion,
-    config: ["promote: { branch: production, after: 1m }", ...config],
+    config: [`promote: { branch: production, ${after} }`, ...config],
   });
   return {
     ...fake,
@@ -45,6 +46,26 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
   runFakeStack(next);
   await fake.clock.advance(120_000);
   expect([next.promotedCommits, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
+});
+
+test.each([
+  ["neither after nor within", "", [], 600_000],
+  ["only within", "", ["onFailure: { within: 2m }"], 120_000],
+  ["a shorter after", "after: 1m", ["onFailure: { within: 2m }"], 60_000],
+])("with %s, a commit waits for as long as it should", async (_, after, config, waitMs) => {
+  const fake = openPromotingStack({ after, config });
+  runFakeStack(fake);
+  await fake.clock.advance(waitMs - 1_000);
+  expect(fake.promotedCommits).toEqual([]);
+  await fake.clock.advance(10_000);
+  expect(fake.promotedCommits).toEqual([fake.commit]);
+});
+
+test("with after: 0s, a commit is promoted once it is ready", async () => {
+  const fake = openPromotingStack({ after: "after: 0s" });
+  runFakeStack(fake);
+  await fake.clock.advance(5_000);
+  expect(fake.promotedCommits).toEqual([fake.commit]);
 });
 
 test.each([

@@ -42,6 +42,17 @@ test.each(["hold", "failure"])("a %s holds a commit that has qualified", (key) =
   expect(decide({ facts: { [key]: WHY } })).toMatchObject({ state: "held", why: WHY });
 });
 
+test.each([
+  [false, 61, "held"],
+  [false, 60, "due"],
+  [true, 61, "due"],
+])(
+  "if promote.after is set (%s) and another cluster can fail for %i s, the commit is %s",
+  (isAfterSet, withinSeconds, state) => {
+    expect(decide({ facts: { isAfterSet }, file: { withinSeconds } })?.state).toBe(state);
+  },
+);
+
 const FAILING = { name: "apps", unhealthy: true, verdict: "failing" };
 
 test.each([
