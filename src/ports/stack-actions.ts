@@ -16,6 +16,8 @@ export interface ActionRequest {
   readonly end?: boolean | undefined;
   /** Whether a sync also deletes what a manual Application no longer has. */
   readonly prune?: boolean | undefined;
+  /** Whether a rollback also downgrades workloads on their data. */
+  readonly allowDowngrade?: boolean | undefined;
   /** Set for the page of a form, which must change nothing. */
   readonly isPreview: boolean;
   /** Set for the form of a resume, if its user may get the stack. The verb `resume` alone shows no object. */
@@ -47,6 +49,8 @@ export interface ActionResult {
   readonly plan?: string;
   /** What a person must agree to, beyond the plan, before the page's form can be sent. */
   readonly consent?: string;
+  /** Set if a rollback keeps an object that `allowDowngrade` would take back. */
+  readonly keepsData?: boolean;
   /** The newest commit that `fetch` has found. */
   readonly commit?: string;
   /** The commit that a `sync` has approved. */

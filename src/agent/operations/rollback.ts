@@ -117,11 +117,14 @@ export async function checkRollback(
   stack.state.invalidate();
   const status = (await readStatusWithLiveness(stack)) ?? lastStatus;
   const stored = parseRollback(stack.state.current?.content.rollback);
+  const isAcknowledged =
+    isSameRequest(status.rollback, rollback) &&
+    status.rollback?.allowsDowngrade === stored?.allowsDowngrade;
   const outcome = isSameRequest(stored, rollback)
-    ? assessRollback(status, rollback, stack.state.rollouts[0])
+    ? assessRollback(status, isAcknowledged, stack.state.rollouts[0])
     : "ended";
   const progress = await withUnfinishedDescendants(stack, { outcome, status });
-  return { ...progress, isAcknowledged: isSameRequest(status.rollback, rollback) };
+  return { ...progress, isAcknowledged };
 }
 
 function mayBeWatched({ watch }: StackStatus): boolean {
@@ -181,11 +184,10 @@ function isSameRequest(a: RollbackIdentity | undefined, b: RollbackIdentity): bo
 
 function assessRollback(
   status: StackStatus,
-  rollback: RollbackIdentity,
+  isAcknowledged: boolean,
   newest: RolloutRecord | undefined,
 ): RollbackOutcome {
-  const isAcknowledged = isSameRequest(status.rollback, rollback);
-  const hasBegun = isAcknowledged && status.revision === rollback.to;
+  const hasBegun = isAcknowledged && status.revision === status.rollback?.to;
   if (hasBegun && isComplete(status, newest)) return "rolled-back";
   // `manual` means that the stack only waits for `lockstep sync`.
   if (status.suspended !== undefined && status.suspended.manual !== true) return "suspended";

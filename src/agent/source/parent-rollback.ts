@@ -48,14 +48,14 @@ export class ParentRollbackFollower {
     const { request } = this.#deps.parentPin() ?? {};
     if (request === undefined || this.#setup.config.parent?.isRemoved === true) return undefined;
     const answered = this.#deps.state.current?.content.answeredRollback;
-    return answered === rollbackKeyOf(request.rollback) ? undefined : request;
+    return answered === keyOf(request) ? undefined : request;
   }
 
   /** Whether the child's next pass may begin a rollback. */
   get isAboutToAnswer(): boolean {
     const request = this.openRequest;
     if (request === undefined) return false;
-    return !request.isTipMissing || this.#postponed !== rollbackKeyOf(request.rollback);
+    return !request.isTipMissing || this.#postponed !== keyOf(request);
   }
 
   /** Whether the child has found that it need not follow the rollback that began at `since`. */
@@ -110,7 +110,9 @@ export class ParentRollbackFollower {
     const current = isReplaced ? undefined : stored;
     const first = rollouts.findIndex(({ inheritedFrom }) => inheritedFrom === undefined);
     const ownRollouts = rollouts.slice(Math.max(0, first));
-    return this.#choose(request, isReplaced ? ownRollouts : rollouts, current, tip);
+    const answer = await this.#choose(request, isReplaced ? ownRollouts : rollouts, current, tip);
+    const { allowsDowngrade, since } = request.rollback;
+    return allowsDowngrade && answer?.since === since ? { ...answer, allowsDowngrade } : answer;
   }
 
   /** @param current A rollback that the child is in already. It stays, but may have to go further back. */
@@ -213,8 +215,10 @@ export class ParentRollbackFollower {
   }
 }
 
+/** A child answers again if a person allows downgrades later. */
 function keyOf(request: ParentRollback | undefined): string | undefined {
-  return request && rollbackKeyOf(request.rollback);
+  const suffix = request?.rollback.allowsDowngrade ? " downgrade" : "";
+  return request && rollbackKeyOf(request.rollback) + suffix;
 }
 
 /** Takes a stack's own rollback as far back as its parent's request, which began at `since`, needs it. */

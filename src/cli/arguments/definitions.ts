@@ -304,6 +304,7 @@ export const COMMANDS = {
     description: "return a stack to its last good commit, until Git has a fix",
     options: [
       ["--to <commit>", "another commit that the stack has rolled out"],
+      ["--allow-downgrade", "also downgrade databases and other workloads with data"],
       REASON,
       ["--dry-run", "only show the plan"],
       ["--timeout <duration>", "maximum time to wait for the rollback", "10m"],
@@ -311,6 +312,7 @@ export const COMMANDS = {
     read: (line) => ({
       /** A commit or a prefix of one. `undefined` selects the last good commit. */
       to: line.text("to"),
+      allowsDowngrade: line.has("allowDowngrade"),
       reason: line.text("reason") ?? "",
       isDryRun: line.has("dryRun"),
       timeoutMs: line.timeoutMs,

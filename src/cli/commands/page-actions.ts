@@ -220,6 +220,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       ...commandOf(request),
       name: "rollback",
       to: request.to,
+      allowsDowngrade: request.allowDowngrade === true,
       isDryRun: true,
     } as const;
     const invocation = new Invocation(command, { config, stacks: [stack.setup.config] }, context);
@@ -229,13 +230,15 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const denial = await checkReach(run, choice.rollback.to);
     if (denial !== undefined) return denial;
     const parts = listPreview(preview, { nowMs: context.now(), palette: PLAIN });
-    if (choice.kind !== "chosen") return { outcome: "refused", ...describePlan(parts) };
+    const kept = preview.keptForData && { keepsData: true };
+    if (choice.kind !== "chosen") return { outcome: "refused", ...describePlan(parts), ...kept };
     const rollouts = [choice.target, ...choice.undone].map(({ commit, number }) => [
       number,
       commit,
     ]);
     const content = [
       rollouts,
+      choice.rollback.allowsDowngrade,
       preview.plan?.tip,
       preview.children?.map(({ name, versions }) => [name, versions]),
       changesOf(preview.plan),
@@ -244,8 +247,9 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       await requestRollback(stack, prepared.value.request, choice.rollback);
       return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
-    const consent = result.outcome === "done" ? undefined : describeRisks(preview);
-    return consent === undefined ? result : { ...result, consent };
+    if (result.outcome === "done") return result;
+    const consent = describeRisks(preview);
+    return { ...result, ...kept, ...(consent !== undefined && { consent }) };
   },
 
   async sync(run) {

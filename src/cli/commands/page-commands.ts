@@ -127,6 +127,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
       ...commandOf(request),
       name: "rollback",
       to: request.to,
+      allowsDowngrade: request.allowDowngrade === true,
       isDryRun: options.isDryRun === true,
       timeoutMs: options.timeoutMs ?? WAIT_MS_MAX,
     } as const);

@@ -10,10 +10,15 @@ const POLL_MS = 1_000;
 /** @throws {ServerError} */
 export async function rollBack(run: RemoteRun<"rollback">): Promise<number> {
   const { agent, command, context } = run;
-  const { stack = "", isDryRun, reason, timeoutMs, to } = command;
+  const { stack = "", allowsDowngrade, isDryRun, reason, timeoutMs, to } = command;
   const selection = await readSelection(run);
   if (!selection.ok) return showValidationErrors(command, selection.problems, context);
-  const request = { reason, to, command: { isDryRun, timeoutMs } };
+  const request = {
+    reason,
+    to,
+    ...(allowsDowngrade && { allowDowngrade: true }),
+    command: { isDryRun, timeoutMs },
+  };
   const prepared = await agent.run(stack, "rollback", request);
   if (!prepared.ok) return showValidationErrors(command, prepared.problems, context);
   const { plan, ...documents } = prepared.value;

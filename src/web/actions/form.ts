@@ -37,7 +37,10 @@ const EFFECTS: Readonly<Record<Action, string>> = {
 };
 
 type FormValues = Partial<
-  Pick<ActionRequest, "reason" | "to" | "until" | "object" | "for" | "end" | "prune">
+  Pick<
+    ActionRequest,
+    "reason" | "to" | "until" | "object" | "for" | "end" | "prune" | "allowDowngrade"
+  >
 > & {
   /** The objects not to offer. */
   readonly denied?: readonly string[];
@@ -48,6 +51,7 @@ type Fields = (stack: PageStack | undefined, values: FormValues) => ElementConte
 /** The fields that a form has besides the reason. */
 const FIELDS: Readonly<Partial<Record<Action, Fields>>> = {
   suspend: (_, { until }) => field("Until (such as 2h; empty for no end)", "until", until),
+  rollback: renderDowngradeField,
   hotfix: renderHotfixFields,
   restart: (stack, values) => objectField("Workload", stack ? listRestartable(stack) : [], values),
   retry: renderFailedHooks,
@@ -108,6 +112,7 @@ export function showActionForm(
           { class: plan || outcome === "done" ? "plan" : "problem" },
           renderPlanBlocks(blocksOf(result, name), name),
         ),
+      result?.keepsData === true && renderDowngradeLink(path, values),
       ["done", "refused"].includes(outcome) ? renderWayBack(name, commit) : form,
     ),
   );
@@ -203,6 +208,23 @@ function objectField(
   const isChosen = objects.length === 1 || objects.some(({ id }) => id === values.object);
   const prompt = !isChosen && element("option", { value: "" }, "Choose one");
   return html.label(label, element("select", { name: "object", required: "" }, prompt, options));
+}
+
+function renderDowngradeLink(path: string, { to }: FormValues): PageNode {
+  const query = new URLSearchParams({ ...(to && { to }), allowDowngrade: "true" });
+  return html.p(html.a({ href: `${path}?${query.toString()}` }, "Plan it with the downgrades"));
+}
+
+/** The plan's digest covers this field, so the form does nothing without it. */
+function renderDowngradeField(_: unknown, { allowDowngrade }: FormValues): ElementContent {
+  return (
+    allowDowngrade === true &&
+    html.label(
+      { class: "check" },
+      html.input({ type: "checkbox", name: "allowDowngrade", value: "true", required: "" }),
+      "Downgrade workloads on their data, which may damage it",
+    )
+  );
 }
 
 function renderFailedHooks(stack: PageStack | undefined): ElementContent {

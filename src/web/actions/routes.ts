@@ -34,7 +34,7 @@ const commandSchema = z.looseObject({
 
 const BODIES = {
   sync: z.strictObject({ reason, plan: optional, prune: flag }),
-  rollback: z.strictObject({ reason, plan: optional, to: optional }),
+  rollback: z.strictObject({ reason, plan: optional, to: optional, allowDowngrade: flag }),
   confirm: z.strictObject({ reason, plan: optional }),
   suspend: z.strictObject({ reason, until: optional }),
   resume: z.strictObject({ reason, plan: optional }),
@@ -66,8 +66,12 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       path: `/stacks/:stack/${verb}`,
       needs: onStack("get", verb),
       async handle(visit) {
-        const { to, object, end, prune } = Object.fromEntries(visit.query);
-        const body = { ...(to && { to }), ...(prune && { prune }) };
+        const { allowDowngrade, to, object, end, prune } = Object.fromEntries(visit.query);
+        const body = {
+          ...(to && { to }),
+          ...(prune && { prune }),
+          ...(allowDowngrade && { allowDowngrade }),
+        };
         if ("plan" in BODIES[verb].shape) return perform(visit, verb, body, act);
         const denied = verb === "hotfix" ? await findDeniedObjects(visit) : [];
         return showActionForm(visit, verb, { object, end: end === "true", denied });

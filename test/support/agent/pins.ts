@@ -20,7 +20,12 @@ export function setStateText(cluster: FakeCluster, stack: string, key: string, t
 }
 
 /** Requests a rollback from the stack's newest rollout to the one before it. */
-export function requestRollback(cluster: FakeCluster, stack: string, nowMs: number): void {
+export function requestRollback(
+  cluster: FakeCluster,
+  stack: string,
+  nowMs: number,
+  fields = {},
+): void {
   const [from, to] = parseRollouts(stateText(cluster, stack, "rollouts"));
   if (from === undefined || to === undefined) throw new Error(`${stack} has no two rollouts`);
   const rollback = {
@@ -30,6 +35,7 @@ export function requestRollback(cluster: FakeCluster, stack: string, nowMs: numb
     fromInputs: from.inputs,
     since: new Date(nowMs).toISOString(),
     reason: "INC-1",
+    ...fields,
   };
   setStateText(cluster, stack, "rollback", JSON.stringify(rollback));
 }

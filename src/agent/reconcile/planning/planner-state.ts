@@ -560,11 +560,11 @@ function describeTarget(
   rollouts: InheritingStateStore["rollouts"],
 ): Pick<
   Snapshot,
-  "isManualRollback" | "isRollback" | "mayBeBehind" | "undoneObjects" | "undoneRollouts"
+  "allowsDowngrade" | "isRollback" | "mayBeBehind" | "undoneObjects" | "undoneRollouts"
 > {
   return {
     isRollback,
-    isManualRollback: pin.rollback !== undefined && pin.rollback.automatic !== true,
+    allowsDowngrade: pin.rollback?.allowsDowngrade === true,
     mayBeBehind: freshness !== "newest",
     undoneObjects: isRollback ? findUndoneObjects(rollouts, commit) : undefined,
     undoneRollouts: isRollback && deletesStuckPods ? listUndoneRollouts(rollouts, commit) : [],

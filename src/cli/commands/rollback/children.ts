@@ -121,12 +121,13 @@ export function findChildRollbacks(
         listUndoneInChild(records, { rollback, target, undone }),
         rollback,
       ) ?? {};
-    const { from, reason, since } = rollback;
+    const { allowsDowngrade, from, reason, since } = rollback;
     rollbacks.set(name, {
       from,
       reason,
       since,
       to: commit,
+      ...(allowsDowngrade && { allowsDowngrade }),
       ...(inputs !== undefined && { toInputs: inputs }),
     });
   }

@@ -28,7 +28,7 @@ import {
 import { readTreeHistory } from "../../../core/plan/inventory/tree-history.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { listIfAllKept } from "../../../core/report/history/rollback-result.ts";
+import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
@@ -119,6 +119,7 @@ export async function chooseRollbackOf(
     records: readTreeHistory(content),
     current: parseRollback(content.rollback),
     to: command.to,
+    allowsDowngrade: command.allowsDowngrade,
     reason: command.reason,
     requestedBy,
     nowMs: context.now(),
@@ -193,14 +194,14 @@ export async function carryOutRollback(
 
 /** A dry run succeeds only if it has planned every stack, and found no obstacle. */
 function endDryRun(preview: RollbackDocument, { context }: CommandRun<"rollback">): number {
-  const { children = [], keptVersions, name, obstacles, plan, target } = preview;
+  const { children = [], keptForData, keptVersions, name, obstacles, plan, target } = preview;
   const unplanned = [
     // A rollback that is under way has no target, and needs no plan.
     ...(target !== undefined && plan === undefined ? [name] : []),
     ...children.flatMap((child) => (child.planError === undefined ? [] : child.name)),
   ];
   if (unplanned.length === 0) {
-    return (obstacles ?? keptVersions) ? EXIT_CODES.notInSync : EXIT_CODES.success;
+    return (obstacles ?? keptVersions ?? keptForData) ? EXIT_CODES.notInSync : EXIT_CODES.success;
   }
   context.log.error(
     `the dry run could not plan ${listText(unplanned, 5)}; the agent may still be able to roll back`,
@@ -213,14 +214,18 @@ function describeResult(
   { descendantStatuses, outcome, status }: RollbackProgress,
   children: readonly StackStatus[] | undefined,
 ): RollbackDocument {
-  const { keptVersions: _, ...planned } = document;
+  const { keptForData: __, keptVersions: _, ...planned } = document;
   const done = outcome === "rolled-back" ? [status, ...(children ?? [])] : [];
   const keptVersions = [...listIfAllKept(planned, done)];
   const keeping = listKeepingChildren(planned.rollback, done.slice(1));
+  const keptForData = [
+    ...listKeptForData(done.filter(({ rollback }) => rollback?.since === planned.rollback.since)),
+  ];
   return {
     ...planned,
     outcome,
     ...(keptVersions.length > 0 && { outcome: "failed", keptVersions }),
+    ...(keptForData.length > 0 && { outcome: "failed", keptForData }),
     stacks: [status, ...(descendantStatuses.length > 0 ? descendantStatuses : keeping)],
     ...describeActiveHooks(status),
     ...(children && { children: withActiveHooks(planned.children ?? [], children) }),

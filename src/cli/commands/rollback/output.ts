@@ -3,7 +3,7 @@ import {
   type RollbackChoice,
   reverseVersions,
 } from "../../../core/plan/inventory/rollback-target.ts";
-import { warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
+import { describeDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
 import {
   changeOf,
   nameRollout,
@@ -130,17 +130,20 @@ function selectPlans({ children, plan }: RollbackDocument): readonly StackStatus
 }
 
 function warnOfDowngrades(document: RollbackDocument): readonly Line[] {
-  const texts = listUnplannedDowngrades(document).map(
-    (each) => `${each.id}: unless that is refused, ${warnOfDowngrade(each)}`,
+  const texts = listUnplannedDowngrades(document).map((each) =>
+    document.rollback.allowsDowngrade
+      ? `${each.id}: unless that is refused, ${warnOfDowngrade(each)}`
+      : `${each.id}: the rollback may keep it, because a downgrade ${describeDowngrade(each)} may damage its data`,
   );
   return [...new Set(texts)].map((text) => findingLine("warning", text, "wait"));
 }
 
 /** The plans give the reasons for their own objects. */
 function listObstacles(document: RollbackDocument): readonly Line[] {
-  const { keptVersions, name, obstacles = [] } = document;
-  if (keptVersions) return [[`${name}: ${explainKeptVersions(keptVersions)}`]];
-  if (obstacles.length === 0) return [];
+  const { name, obstacles = [] } = document;
+  const kept = explainKept(document);
+  const keptLines: readonly Line[] = kept === undefined ? [] : [[`${name}: ${kept}`]];
+  if (obstacles.length === 0 || document.keptVersions) return keptLines;
   const planned = new Set(selectPlans(document).map((each) => each.name));
   const texts = obstacles.map(({ stack, id, message }) =>
     id !== "" && planned.has(stack) ? id : `${id || `stack ${stack}`} (${message})`,
@@ -152,11 +155,18 @@ function listObstacles(document: RollbackDocument): readonly Line[] {
       { text: "not everything can go back", tone: "wait", role: "warning" },
       `: ${listText(texts, OBSTACLES_SHOWN_MAX)}`,
     ],
+    ...keptLines,
   ];
 }
 
-function explainKeptVersions(ids: readonly string[]): string {
-  return `nothing goes back to an earlier version, because the rollback must keep ${listText(ids, OBSTACLES_SHOWN_MAX)}; push a fix instead`;
+function explainKept({ keptForData, keptVersions, name }: RollbackDocument): string | undefined {
+  if (keptForData) {
+    return `the rollback keeps ${listText(keptForData, OBSTACLES_SHOWN_MAX)}, because a downgrade may damage data; push a fix, or run "lockstep rollback ${name} --allow-downgrade"`;
+  }
+  return (
+    keptVersions &&
+    `nothing goes back to an earlier version, because the rollback must keep ${listText(keptVersions, OBSTACLES_SHOWN_MAX)}; push a fix instead`
+  );
 }
 
 function describeRollout(record: RolloutRecord, { nowMs }: View): string {
@@ -221,7 +231,9 @@ export function renderOutcome(document: RollbackDocument, view: View): string {
   );
   const lines = [
     ...warnOfActiveHooks(document, shown),
-    [`${name}: ${explainPartResult(document) ?? explainOutcome(document)}`],
+    [
+      `${name}: ${explainKept(document) ?? explainPartResult(document) ?? explainOutcome(document)}`,
+    ],
     ...adviseOnDependents(shown),
   ];
   return `\n${renderStatus({ stacks: shown }, view)}${paintLines(lines, view.palette)}`;
@@ -256,8 +268,7 @@ function nameTarget({ rollback, target }: RollbackDocument): string {
 
 /** For a rollback that has done all that it can, but is not complete. */
 function explainPartResult(document: RollbackDocument): string | undefined {
-  const { keptVersions, name, outcome, stacks } = document;
-  if (keptVersions) return explainKeptVersions(keptVersions);
+  const { name, outcome, stacks } = document;
   const unready = stacks.map(listUnreadyIfApplied);
   const ids = unready.includes(undefined) ? [] : unready.flatMap((each) => each ?? []);
   if (ids.length === 0 || !["rolled-back", "failed"].includes(outcome)) return undefined;

@@ -11,7 +11,7 @@ import type { StoredRollback } from "../../../core/plan/inventory/stored-rollbac
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { listIfAllKept } from "../../../core/report/history/rollback-result.ts";
+import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { type ChildStates, findChildRollbacks, findRestoredChildren } from "./children.ts";
@@ -97,6 +97,7 @@ function withObstacles(
   const changing = new Set(children.flatMap(({ versions }) => versions.map(({ id }) => id)));
   const plans = results.flatMap(({ plan }) => plan ?? []);
   const keptVersions = [...listIfAllKept(document, plans)];
+  const keptForData = [...listKeptForData(plans)];
   const obstacles = [
     ...results.flatMap(({ refusedDowngrades = [] }) => refusedDowngrades),
     ...findLastingHolds(
@@ -110,5 +111,6 @@ function withObstacles(
     ...document,
     ...(obstacles.length > 0 && { obstacles }),
     ...(keptVersions.length > 0 && { keptVersions }),
+    ...(keptForData.length > 0 && { keptForData }),
   };
 }

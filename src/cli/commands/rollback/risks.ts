@@ -22,31 +22,21 @@ export function listUnplannedDowngrades(document: RollbackDocument): RollbackDoc
     });
 }
 
-/** The ids of the objects that a rollback downgrades, and an automatic one would keep for their data. */
-function listDowngraded(document: RollbackDocument): readonly string[] {
-  const planned = [document, ...(document.children ?? [])]
-    .flatMap(({ plan }) => plan?.lints ?? [])
-    .flatMap(({ code, where }) => (code === "Downgrade" ? where : []));
-  return [...new Set([...planned, ...listUnplannedDowngrades(document).map(({ id }) => id)])];
-}
-
 /** Without a plan, the history shows only that the declarations of children differ. */
 export function mayRestoreChildren({ target, undone }: RollbackDocument): boolean {
   return target?.declarations !== undefined && target.declarations !== undone[0]?.declarations;
 }
 
-/** What a person must agree to before a new rollback, as in `Roll back, although it downgrades …`. */
+/** What a person must agree to before a new rollback, as in `Roll back, although it brings back …`. */
 export function describeRisks(document: RollbackDocument): string | undefined {
   const { restoredChildren, rollback, target, undone } = document;
   if (target === undefined) return undefined;
-  const [downgraded, secrets, migrations, restored] = [
-    listDowngraded(document),
+  const [secrets, migrations, restored] = [
     rollback.secrets ?? [],
     [...new Set(undone.flatMap((each) => findMigration(each) ?? []))],
     restoredChildren ?? [],
   ].map((names) => listText(names, NAMES_MAX));
   const risks = [
-    downgraded && `downgrades ${downgraded}, which may damage data`,
     secrets && `brings back earlier values of ${secrets}, which may be revoked`,
     migrations && `does not undo the work of ${migrations}`,
     restored && `installs ${restored} afresh, which runs hooks and Jobs`,

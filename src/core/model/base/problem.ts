@@ -25,7 +25,8 @@ export type FindingCode =
   | "RollbackHook"
   | "UnknownAddress"
   | "UnsetVariable"
-  | "UnusedMetadata";
+  | "UnusedMetadata"
+  | "VersionKept";
 
 /** The advice for a probable misspelling of one of the names. */
 export function didYouMean(...names: string[]): Pick<Problem, "expected" | "isSuggestion"> {

@@ -1,4 +1,5 @@
 import type { UnmanagedPathInputs } from "../../drift/unmanaged/detection.ts";
+import type { FindingCode } from "../../model/base/problem.ts";
 import type { JobResult } from "../../model/object/job-result.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
@@ -56,13 +57,14 @@ function withWellRun(
 ): ObjectState {
   const { key, ref, wanted } = item;
   const { commit, digest } = snapshot.undoneObjects?.wellRuns.find(({ id }) => id === key) ?? {};
-  if (!commit || snapshot.isManualRollback || !hasFailedWithImage(item, snapshot)) return item;
+  if (!commit || snapshot.allowsDowngrade || !hasFailedWithImage(item, snapshot)) return item;
   const earlier = snapshot.earlierManifests.get(manifestAtKey(key, commit, digest));
   if (earlier === undefined) {
     return { ...item, queries: [...item.queries, { type: "manifest-at", ref, commit, digest }] };
   }
   if (typeof earlier === "string") {
-    return asLeftUnchanged(item, "the manifest with which it last ran well cannot be read");
+    const reason = "the manifest with which it last ran well cannot be read";
+    return asLeftUnchanged(item, reason, "VersionKept");
   }
   const change = { live: earlier.body, wanted: wanted.body, applied: undefined };
   const step = findImageChangeOverData(change, snapshot.rules.versionPaths);
@@ -87,7 +89,7 @@ function findUndoneRun(
 /** A kept database that was deleted returns as it was, because its volumes may still have the newer data. */
 function withKeptVersion(item: ObjectState, snapshot: Snapshot): ObjectState {
   const { history, lastApplied } = item;
-  const wasKept = snapshot.isManualRollback !== true || history.droppedChange !== undefined;
+  const wasKept = snapshot.allowsDowngrade !== true || history.droppedChange !== undefined;
   if (!wasKept || lastApplied.kind !== "known") return item;
   const downgrade = findRiskyDowngrade({ ...item, live: lastApplied.desired.body }, snapshot);
   return downgrade === undefined ? item : { ...item, wanted: lastApplied.desired };
@@ -124,7 +126,7 @@ function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
     return asLeftUnchanged(item, history.droppedChange.reason);
   }
   const downgrade = findRiskyDowngrade(item, snapshot);
-  if (downgrade && snapshot.isManualRollback !== true) return asKeptVersion(item, downgrade);
+  if (downgrade && snapshot.allowsDowngrade !== true) return asKeptVersion(item, downgrade);
   const field = item.isProtectedInRollback && findLossyScaleDown(changeOf(item));
   if (field !== undefined) {
     const reason = `scaling down may delete claims; to roll it back too, lower ${field} by hand`;
@@ -143,7 +145,7 @@ function protectData(item: ObjectState, snapshot: Snapshot): ObjectState {
 function asKeptVersion(item: ObjectState, downgrade: VersionStep): ObjectState {
   const claim = downgrade.hasClaim ? "it has a volume claim, and " : "";
   const reason = `${claim}a downgrade ${describeDowngrade(downgrade)} may damage its data; keep the newer version when you fix Git`;
-  return asLeftUnchanged(item, reason);
+  return asLeftUnchanged(item, reason, "VersionKept");
 }
 
 export function changeOf({ live = {}, wanted, lastApplied }: ObjectState): SpecChange {
@@ -167,13 +169,17 @@ export function changeIdOf({ live = {}, manifest, wanted }: ObjectState): string
  * Makes the rollback leave the object unchanged. The object keeps its applied revision, so that a
  * later revert of drift does not make the rollback's change either.
  */
-export function asLeftUnchanged(item: ObjectState, reason: string): ObjectState {
+export function asLeftUnchanged(
+  item: ObjectState,
+  reason: string,
+  code?: FindingCode,
+): ObjectState {
   const what = `the rollback keeps it as it is, because ${reason}`;
   return {
     ...item,
     isPending: false,
     isKeptByRollback: true,
     mode: KEPT,
-    warnings: [...item.warnings, { where: item.key, what }],
+    warnings: [...item.warnings, { where: item.key, what, ...(code && { code }) }],
   };
 }

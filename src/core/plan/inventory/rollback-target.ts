@@ -24,6 +24,7 @@ export interface RollbackRequest {
   readonly requestedBy?: string | undefined;
   readonly nowMs: number;
   readonly isAutomatic?: boolean;
+  readonly allowsDowngrade?: boolean;
   /**
    * Whether rollouts with the same digest of manifests (`content`) count as one. Set for a stack without
    * children.
@@ -61,7 +62,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const { records, current, to, stack } = request;
   const isBack = current !== undefined && !haveChildrenReleased(records, current);
   if (isBack && (to === undefined || current.to === to)) {
-    return { kind: "unchanged", rollback: current };
+    return continueRollback(current, request);
   }
   const [newest] = records;
   if (newest === undefined) {
@@ -80,7 +81,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const undone = records.slice(0, records.indexOf(target));
   const ends = findEnds(records, { target, from: newest }, current);
   if (current !== undefined && haveSameTarget(ends, current, isBack)) {
-    return { kind: "unchanged", rollback: current };
+    return continueRollback(current, request);
   }
   const rollback = {
     ...ends,
@@ -88,10 +89,28 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     reason: request.reason,
     ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
     ...(request.isAutomatic === true && { automatic: true as const }),
+    ...(request.allowsDowngrade === true && { allowsDowngrade: true as const }),
     ...oneStepField(request),
     ...changedSecretsField(undone),
   };
   return { kind: "chosen", rollback, target, undone };
+}
+
+/** A request for the active rollback can only allow it to downgrade what it has kept. */
+function continueRollback(
+  current: StoredRollback,
+  { allowsDowngrade, records }: RollbackRequest,
+): RollbackChoice {
+  const returnedTo = revisionOf(current.to, current.toInputs);
+  const index = current.span
+    ? indexOfRollout(records, current.span.to)
+    : records.findIndex((each) => each.trigger !== "rollback" && isSameRevision(each, returnedTo));
+  const target = records[index];
+  if (allowsDowngrade !== true || current.allowsDowngrade === true || target === undefined) {
+    return { kind: "unchanged", rollback: current };
+  }
+  const rollback = { ...current, allowsDowngrade };
+  return { kind: "chosen", rollback, target, undone: records.slice(0, index) };
 }
 
 type Ends = Pick<StoredRollback, "from" | "fromInputs" | "span" | "to" | "toInputs">;

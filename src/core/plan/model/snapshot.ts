@@ -338,8 +338,8 @@ export interface Snapshot {
   readonly undoneRollouts?: readonly { readonly commit: string; readonly start: string }[];
   /** Set for a rollback. */
   readonly undoneObjects?: UndoneObjects | undefined;
-  /** A person asked for the rollback and it has not ended, so it may downgrade a database. */
-  readonly isManualRollback?: boolean;
+  /** A person has allowed the active rollback to downgrade a workload on its data. */
+  readonly allowsDowngrade?: boolean;
   /** The commit that the stack ran when the agent was last upgraded. */
   readonly upgradedAt?: string | undefined;
   /** Set from an upgrade of the agent until no object differs any more. See `StoredHold`. */

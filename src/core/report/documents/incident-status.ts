@@ -42,6 +42,8 @@ export const rollbackSchema = z.object({
   requestedBy: z.string().exactOptional(),
   /** Set if `onFailure.rollback` started it. */
   automatic: z.literal(true).exactOptional(),
+  /** Set by `--allow-downgrade`. Otherwise a workload that would be downgraded on its data stays. */
+  allowsDowngrade: z.literal(true).exactOptional(),
   /** Absent until the leader has compared the two commits. */
   awaitedFix: awaitedFixSchema.exactOptional(),
   /** The ids of the Secrets that get earlier values again. Bounded. */

@@ -38,6 +38,8 @@ export const rollbackDocumentSchema = z.object({
   versions,
   /** Set if no version goes back, because the rollback keeps all these objects. It has then `failed`. */
   keptVersions: z.array(z.string()).exactOptional(),
+  /** The objects that stay, because a downgrade may damage their data. With any, it has `failed` too. */
+  keptForData: z.array(z.string()).exactOptional(),
   /** The descendants that are rolled back too, according to their rollout histories. `plan` does not cover them. */
   children: z
     .array(

@@ -624,7 +624,7 @@ export const stackSchema = z.object({
     z.object({
       where: z.string(),
       what: z.string(),
-      /** `Downgrade`: a requested rollback changes the version of an object with data. */
+      /** A rollback changes the version of an object with data (`Downgrade`), or spares it that (`VersionKept`). */
       code: z.string().exactOptional(),
       /** For a gate that cannot see a version: the objects whose changes it concerns. */
       objects: z.array(z.string()).exactOptional(),

@@ -43,3 +43,10 @@ export function listIfAllKept(
   );
   return new Set(kept).size === ids.size ? kept : [];
 }
+
+/** The objects that only `--allow-downgrade` takes back. */
+export function listKeptForData(statuses: readonly StackStatus[]): readonly string[] {
+  return statuses.flatMap(({ lints }) =>
+    lints.flatMap(({ code, where }) => (code === "VersionKept" ? where : [])),
+  );
+}

@@ -52,29 +52,32 @@ test("automatic rollbacks keep a database's version, and their revert warns of t
 test.each([
   [false, "mariadb:11.4"],
   [true, "mariadb:11.8"],
-])("a parent's manual rollback succeeds (downgrade refused: %s)", async (isRefused, image) => {
-  const agent = await runShop();
-  const { cluster, clock } = agent;
-  await agent.deploy(release("11.8", "2.0.0"));
-  const apply = cluster.apply.bind(cluster);
-  cluster.apply = async (request) => {
-    if (isRefused && textAt(request.body, "spec", "image") === "mariadb:11.4") {
-      throw new ClusterError("invalid", "no downgrades");
-    }
-    return apply(request);
-  };
-  requestRollback(cluster, "prod", clock.now());
-  await agent.wait();
-  expect(agent.versions()).toEqual([image, "1.0.0"]);
-  const [child, rollback] = [agent.statusOf("shop"), agent.statusOf("prod")?.rollback];
-  assert(child && rollback);
-  const shown = listKeepingChildren(rollback, [child]);
-  expect(shown.map(({ name }) => name)).toEqual(isRefused ? ["shop"] : []);
-  expect(agent.stackOf("shop").rollouts.records[0]).toMatchObject({
-    trigger: "rollback",
-    outcome: "succeeded",
-  });
-});
+])(
+  "a parent's rollback that may downgrade succeeds (downgrade refused: %s)",
+  async (isRefused, image) => {
+    const agent = await runShop();
+    const { cluster, clock } = agent;
+    await agent.deploy(release("11.8", "2.0.0"));
+    const apply = cluster.apply.bind(cluster);
+    cluster.apply = async (request) => {
+      if (isRefused && textAt(request.body, "spec", "image") === "mariadb:11.4") {
+        throw new ClusterError("invalid", "no downgrades");
+      }
+      return apply(request);
+    };
+    requestRollback(cluster, "prod", clock.now(), { allowsDowngrade: true });
+    await agent.wait();
+    expect(agent.versions()).toEqual([image, "1.0.0"]);
+    const [child, rollback] = [agent.statusOf("shop"), agent.statusOf("prod")?.rollback];
+    assert(child && rollback);
+    const shown = listKeepingChildren(rollback, [child]);
+    expect(shown.map(({ name }) => name)).toEqual(isRefused ? ["shop"] : []);
+    expect(agent.stackOf("shop").rollouts.records[0]).toMatchObject({
+      trigger: "rollback",
+      outcome: "succeeded",
+    });
+  },
+);
 
 const CLAIM_TEMPLATE = { volumeClaimTemplates: [{ metadata: { name: "data" } }] };
 const CLAIM_VOLUME = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
@@ -181,10 +184,13 @@ test("a child that goes back with its parent's automatic rollback keeps such an 
   expect(agent.tags()).toBe("16.4 1.0.0 1.0.0");
 });
 
-test("a requested rollback changes such an image", async () => {
+test.each([
+  [{}, "16.4"],
+  [{ allowsDowngrade: true }, "15.8"],
+])("a rollback that is requested with %j leaves such an image at %s", async (fields, tag) => {
   const agent = await runPlainShop();
   await agent.deploy(plainRelease("16.4", "1.1.0"));
-  requestRollback(agent.cluster, "shop", agent.clock.now());
+  requestRollback(agent.cluster, "shop", agent.clock.now(), fields);
   await agent.wait(20);
-  expect(agent.tags()).toBe("15.8 1.0.0 1.0.0");
+  expect(agent.tags()).toBe(`${tag} 1.0.0 1.0.0`);
 });

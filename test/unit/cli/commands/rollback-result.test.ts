@@ -7,9 +7,10 @@ import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 
+const CLAIMS = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
 const CHILDREN = { folders: ["/apps/*"] };
 
-/** Runs `shop`, which has the workloads in `apps` itself or as children. */
+/** Runs `shop`, which has the workloads in `apps` itself or as children. `pg` has a claim. */
 async function runShop(isParent: boolean) {
   const agent = runFakeManager();
   const fake = agent.world.ports;
@@ -31,7 +32,7 @@ async function runShop(isParent: boolean) {
   function commit(tags: Record<string, string>): void {
     const files = Object.entries(tags).map(([name, tag]) => [
       `apps/${name}/a.yaml`,
-      workload(name, tag),
+      workload(name, tag).replace('"replicas"', name === "pg" ? CLAIMS : "$&"),
     ]);
     fake.source.commit(Object.fromEntries(files));
   }
@@ -51,6 +52,10 @@ async function runShop(isParent: boolean) {
   return {
     fake,
     run,
+    listImages: () =>
+      JSON.stringify(listWorkloads().map(({ spec }) => spec))
+        .match(/\w+:\d[\d.]+\d/g)
+        ?.toSorted(),
     release: async (...commits: Record<string, string>[]): Promise<void> => {
       for (const [index, tags] of commits.entries()) {
         commit(tags);
@@ -112,3 +117,35 @@ test("a rollback whose own workload does not come back has failed", async () => 
   expect(code).toBe(1);
   expect(stdout).toMatch(/is applied, and waits for \S+\/db to be ready/);
 });
+
+test.for([false, true])(
+  "a rollback keeps a workload with data, until a second one allows the downgrade (parent: %s)",
+  async (isParent) => {
+    const { listImages, release, run } = await runShop(isParent);
+    await release({ pg: "16.4.0", web: "1.0.0" }, { pg: "17.2.0", web: "2.0.0" });
+    for (const line of ["rollback shop --dry-run", "rollback shop", "rollback shop"]) {
+      expect(await run(line), line).toMatchObject({
+        code: 1,
+        stdout: expect.stringMatching(/keeps \S+\/pg, because .* shop --allow-downgrade"\n$/),
+      });
+    }
+    expect(listImages()).toEqual(["pg:17.2.0", "web:1.0.0"]);
+    expect(await run("rollback shop --allow-downgrade")).toMatchObject({ code: 0 });
+    expect(listImages()).toEqual(["pg:16.4.0", "web:1.0.0"]);
+  },
+);
+
+test.for([false, true])(
+  "--allow-downgrade takes all back at once (parent: %s)",
+  async (isParent) => {
+    const { listImages, release, run } = await runShop(isParent);
+    await release({ pg: "16.4.0" }, { pg: "17.2.0" });
+    for (const line of ["--allow-downgrade --dry-run", "--allow-downgrade"]) {
+      expect(await run(`rollback shop ${line}`)).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/the rollback downgrades it from \S*17.2.0 to \S*16.4.0/),
+      });
+    }
+    expect(listImages()).toEqual(["pg:16.4.0"]);
+  },
+);

@@ -390,16 +390,19 @@ test.each([
   { answer: "", isStored: false },
   { answer: undefined, isStored: true },
 ])(
-  "a rollback of the image of a workload with a claim warns, and asks at a terminal (answer: $answer)",
+  "a rollback to earlier values of a Secret asks at a terminal (answer: $answer)",
   async ({ answer, isStored }) => {
     const fake = openFakeStack();
     const agent = runFakeStack(fake);
-    for (const tag of ["15.8", "16.4"]) {
-      const claims = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
-      fake.source.commit({ "db.yaml": workload("db", tag).replace('"replicas"', claims) });
+    for (const password of ["MQ==", "Mg=="]) {
+      const secret = {
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name: "db" },
+        data: { password },
+      };
+      fake.source.commit({ "db.yaml": JSON.stringify(secret) });
       await fake.clock.advance(120_000);
-      rollOut(fake.cluster, fake.cluster.objects.get(keyFrom("StatefulSet.apps/shop/db")) ?? {});
-      await fake.clock.advance(5_000);
     }
     await agent.stop();
     const prompts: string[] = [];
@@ -408,9 +411,8 @@ test.each([
       return answer;
     }
     const overrides = answer === undefined ? {} : { ask };
-    const { stdout } = await runFakeCommand(fake, "rollback shop", { overrides });
-    expect(stdout).toContain("the rollback downgrades it from db:16.4 to db:15.8");
-    expect(prompts.join().includes("StatefulSet.apps/shop/db")).toBe(answer !== undefined);
+    await runFakeCommand(fake, "rollback shop", { overrides });
+    expect(prompts.join().includes("Secret/shop/db")).toBe(answer !== undefined);
     expect(stateText(fake.cluster, "shop", "rollback") !== "").toBe(isStored);
   },
 );

@@ -64,8 +64,8 @@ test.each([
   ['"volumeClaimTemplates": [{ "metadata": { "name": "data" } }],', true],
   ["", false],
 ])(
-  "the form of a rollback of a StatefulSet with [%s] asks for consent: %s",
-  async (claims, asks) => {
+  "the form of a rollback of a StatefulSet with [%s] offers a downgrade: %s",
+  async (claims, isOffered) => {
     const { agent, read } = await openPage(["web", "prod"], { apply: { force: true } });
     for (const tag of ["15.8", "16.4"]) {
       await agent.deploy({
@@ -75,12 +75,27 @@ test.each([
     for (const stack of ["web", "prod"]) {
       const form = await read(`GET /stacks/${stack}/rollback`);
       expect(form).toContain('name="plan"');
-      expect(/type="checkbox" required[^>]*>Roll back, although it downgrades/.test(form)).toBe(
-        asks,
-      );
+      expect(form.includes("rollback?allowDowngrade=true")).toBe(isOffered);
     }
   },
 );
+
+test.each([
+  ["", "", "16.4"],
+  ["", "&allowDowngrade=true", "16.4"],
+  ["?allowDowngrade=true", "", "16.4"],
+  ["?allowDowngrade=true", "&allowDowngrade=true", "15.8"],
+])("a rollback that is planned with %j and sent with %j leaves %s", async (query, field, tag) => {
+  const { agent, read, send } = await openPage(["web"], { apply: { force: true } });
+  const claims = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
+  for (const each of ["15.8", "16.4"]) {
+    await agent.deploy({ "web/pg.yaml": workload("pg", each).replace('"replicas"', claims) });
+  }
+  const [, plan] = /name="plan" value="(.*?)"/.exec(await read(`GET /stacks/web/rollback${query}`));
+  await send("POST /api/stacks/web/rollback", `plan=${plan}${field}`);
+  await agent.wait();
+  expect(agent.tagOf("shop/pg")).toBe(tag);
+});
 
 test("a rollback lists its steps, and the next page follows it, even from an old status", async () => {
   const { agent, read, send } = await openPage();

@@ -13,7 +13,7 @@ const BEAT = "Beat.beat.k8s.elastic.co/shop/beat";
 const CLIENT = "Deployment.apps/shop/client";
 const POSTGRES = "Cluster.postgresql.cnpg.io";
 const AUTOMATIC = { isRollback: true };
-const MANUAL = { isRollback: true, isManualRollback: true };
+const MANUAL = { isRollback: true, allowsDowngrade: true };
 const STATUS = { observedGeneration: 1, health: "green", phase: "Ready", version: "8.16.0" };
 
 /** Plans three passes from 8.16.0 to 8.15.0. `written` has the names with a step in any of them. */
