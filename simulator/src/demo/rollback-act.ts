@@ -39,13 +39,13 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   await printHistory(demo, 3);
 
   await narrator.printParagraphs([
-    "A rollback returns to it without waiting for Git. Watch the order: dependents go first, so that none runs against an older dependency.",
+    "A rollback returns to it without waiting for Git. A database would keep its newer version, unless you allow the downgrade. Watch the order: dependents go first, so that none runs against an older dependency.",
   ]);
-  const request = { stack: SHOP_STACK, records: storedRollouts(demo), reason: "", nowMs: now() };
+  const request = { stack: SHOP_STACK, records: storedRollouts(demo), reason: "", allowsDowngrade: true, nowMs: now() };
   const choice = chooseRollback(request);
   if (choice.kind !== "chosen") return "there is no commit to roll back to";
   narrator.resetClock();
-  narrator.printCommand(`lockstep rollback ${SHOP_STACK}`);
+  narrator.printCommand(`lockstep rollback ${SHOP_STACK} --allow-downgrade`);
   await requestRollback(shop, request, choice.rollback);
   const rolledBackStatus = await narrateUntil(
     demo,

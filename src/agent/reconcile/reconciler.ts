@@ -1,4 +1,5 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
+import { findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -443,9 +444,19 @@ export class Reconciler {
   async #readState(isPreview: boolean): Promise<void> {
     this.requests.throwInternalError();
     await this.setup.term?.confirm();
+    await this.#requireOwnState();
     await this.restore();
-    await this.state.read();
     if (!isPreview) await this.state.followFormerName(this.source.loader);
+  }
+
+  async #requireOwnState(): Promise<void> {
+    const { content } = await this.state.read();
+    const { clusterNames, config, term } = this.setup;
+    const error = term && findWrongCluster(config.name, content, clusterNames);
+    if (error === undefined) return;
+    // A state that is not cached gets no status when the stack stops.
+    this.state.invalidate();
+    throw error;
   }
 
   /**

@@ -42,7 +42,7 @@ const CONTESTED_MAX = 20;
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly queue: Pick<WorkQueue, "isIdle" | "requestPass">;
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "pins">;
+  readonly source: Pick<SourceTracker, "pins" | "verifiedRepository">;
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
@@ -167,7 +167,7 @@ export class Recorder {
       dueInMs > 0 &&
       state.refusal === undefined &&
       live !== undefined &&
-      isSameStoredState({ ...content, ...urgentFields, revision }, content)
+      isSameStoredState({ ...content, ...this.#identityFields, ...urgentFields, revision }, content)
     ) {
       const isStored =
         this.#serializedStatus?.status === status &&
@@ -178,6 +178,7 @@ export class Recorder {
     }
     await this.#write((newest) =>
       this.#keepStoredCommit(newest, {
+        ...this.#identityFields,
         ...urgentFields,
         ...fights,
         ...this.#deferrableFields(newest),
@@ -192,6 +193,15 @@ export class Recorder {
     const isWritten = await (state.refusal ? state.retry(change) : state.write(change));
     this.#isStatusDeferred = false;
     if (isWritten) this.#writtenAtMs = setup.ports.clock.now();
+  }
+
+  /** What tells the stack's own configuration from another's. A child's is that of its top-level stack. */
+  get #identityFields(): Pick<StoredState, "cluster" | "repository"> {
+    const { setup, source } = this.#deps;
+    const [cluster] = setup.clusterNames;
+    if (cluster === undefined || setup.config.parent !== undefined) return {};
+    const repository = source.verifiedRepository;
+    return { cluster, ...(repository !== undefined && { repository }) };
   }
 
   /**

@@ -19,6 +19,7 @@ import { KnownCredentials } from "../../core/model/masking/known-credentials.ts"
 import { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
+import { clusterNamesOf } from "../../core/plan/inventory/cluster-name.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";
@@ -113,6 +114,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly config: StackConfig;
   readonly rules: StackRules;
   readonly clusterName: string;
+  /** See `clusterNamesOf`. */
+  readonly clusterNames: readonly string[];
   readonly clusterLabels: Readonly<Record<string, string>>;
   /** Where users open the status page. */
   readonly pageUrl: string;
@@ -267,6 +270,7 @@ export function createSetup(
     otherStacksOnBranch: () => stacks.current.all.filter((each) => sharesBranch(each, stack)),
     proposalRules: compileProposalRules(stack.reports),
     clusterName: config.cluster.name,
+    clusterNames: clusterNamesOf(config),
     clusterLabels: config.cluster.labels ?? {},
     pageUrl: config.agent.pageUrl ?? urlOfListener(config.agent.page),
     publicUrl: config.agent.pageUrl,

@@ -14,6 +14,7 @@ import type { StateStore } from "../state/store.ts";
 import type { ChartTracker } from "./chart-tracker.ts";
 import { HistoryCheck } from "./history-check.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
+import { RepositoryCheck } from "./repository-check.ts";
 import type { LoadedRevision, LoadResult } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 
@@ -33,7 +34,7 @@ export interface TipDeps {
 }
 
 interface Parts {
-  readonly state: Pick<StateStore, "current" | "rollouts" | "write">;
+  readonly state: Pick<StateStore, "current" | "read" | "rollouts" | "write">;
   readonly inputs: Pick<StackInputs, "current">;
   readonly chart: ChartTracker;
   readonly loader: RevisionLoader;
@@ -66,6 +67,7 @@ export class TipTracker {
   fetchedAtMs: number | undefined;
   /** The tip, or else the last good revision. */
   newest: LoadedRevision | undefined;
+  readonly repository: RepositoryCheck;
   readonly #setup: StackSetup;
   readonly #deps: TipDeps & Parts;
   readonly #historyCheck: HistoryCheck;
@@ -82,6 +84,7 @@ export class TipTracker {
     this.#setup = setup;
     this.#deps = deps;
     this.#historyCheck = new HistoryCheck(setup, deps.state);
+    this.repository = new RepositoryCheck(setup, deps.state);
   }
 
   get state(): Tip["state"] {
@@ -258,7 +261,10 @@ export class TipTracker {
     const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
     if (this.#isRejected && !isRetryDue && !this.#mustRenderAgain) return;
     this.#mustRenderAgain = false;
-    const rendered = loader.loadTip(commit, inputs, this.newest);
+    const { newest, repository } = this;
+    const rendered = repository
+      .check(commit)
+      .then(async () => loader.loadTip(commit, inputs, newest));
     const render = { commit, inputs, rendered, isSettled: false };
     await requests.run({
       keys: [],

@@ -403,6 +403,11 @@ export class SourceTracker {
     return false;
   }
 
+  /** See `RepositoryCheck.verified`. */
+  get verifiedRepository(): string | undefined {
+    return this.#tip.repository.verified;
+  }
+
   /** See `TipTracker.checkHistory`. */
   async checkHistory(recordedCommit: string): Promise<boolean> {
     const { isRollback, revision } = this.target;

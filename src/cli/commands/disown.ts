@@ -21,7 +21,7 @@ export async function runDisown(invocation: InvocationOf<"disown">): Promise<num
   if (!parsed.ok) return invocation.reject(parsed.problems);
   const id = parsed.value;
   const { isDryRun } = command;
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const stacks = await invocation.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));

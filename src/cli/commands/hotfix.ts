@@ -29,7 +29,7 @@ const NAMESPACES_MAX = 10;
  */
 export async function runHotfix(invocation: InvocationOf<"hotfix">): Promise<number> {
   const { command, context } = invocation;
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const ownerResult = await findOwningStack(invocation);
   if (!ownerResult.ok) return invocation.reject(ownerResult.problems);
   const { id, stack: owner } = ownerResult.value;

@@ -18,7 +18,7 @@ const USER = "the command line";
 
 /** `restart <id>`: replaces the pods of a workload, with the user's own rights. @throws {ClusterError} */
 export async function runRestart(invocation: InvocationOf<"restart">): Promise<number> {
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const owner = await findOwningStack(invocation);
   if (!owner.ok) return invocation.reject(owner.problems);
   const { id } = owner.value;
@@ -34,7 +34,7 @@ export async function runRestart(invocation: InvocationOf<"restart">): Promise<n
 
 /** `retry <stack>`: runs the stack's failed hooks again, but not those of its children. @throws {ClusterError} */
 export async function runRetry(invocation: InvocationOf<"retry">): Promise<number> {
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const [exitCode] = await invocation.topmost.withEachStack(async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     return finish(invocation, stack, await retryHooks(stack));

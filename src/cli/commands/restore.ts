@@ -38,7 +38,7 @@ export async function restoreBackup(invocation: Invocation): Promise<number> {
   const objects = backup.map((each) =>
     copyNamespace === undefined ? each : setField(each, ["metadata", "namespace"], copyNamespace),
   );
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const running = await findRunningAgent(invocation, objects);
   if (running.length > 0) return invocation.reject(running);
   // This comes before the checks, so that the agent does not recreate what they ask the user to delete.

@@ -8,7 +8,7 @@ import { renderSuspension, resume, type SuspensionResult } from "./suspend.ts";
 
 /** `resume --needless`. @throws {ClusterError} */
 export async function resumeNeedless(invocation: InvocationOf<"resume">): Promise<number> {
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   return endNeedlessRollbacks(invocation, await readStatuses(invocation), async (name) => {
     const named = invocation.select(invocation.loaded.stacks.filter((each) => each.name === name));
     const [outcome] = await named.withEachStack(async ({ stack }) => resume(stack));

@@ -6,12 +6,13 @@ import { refuseOpenPage } from "../../core/config/access/open-page.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
-import { InternalError } from "../../core/model/base/errors.ts";
+import { ClusterError, InternalError } from "../../core/model/base/errors.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../core/report/documents/status-predicates.ts";
 import { reportPaths } from "../../core/report/plan.ts";
 import type { CommandOptions } from "../arguments/command.ts";
+import { requireOwnCluster } from "../context/cluster-check.ts";
 import type { CommandContext, RunningEmbedded } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { ConfigWatcher } from "../context/config-watcher.ts";
@@ -91,7 +92,12 @@ async function runAgent(
   }
   try {
     if (options.exitsIfNoStackStarts) {
-      await (await context.inspect(config)).requireSupportedVersion();
+      const inspector = await context.inspect(config);
+      await inspector.requireSupportedVersion();
+      await requireOwnCluster(config, inspector.cluster).catch((error: unknown) => {
+        // The agent waits for a cluster that does not answer, and each pass checks the name too.
+        if (!(error instanceof ClusterError) || error.code === "wrong-cluster") throw error;
+      });
     }
     watcher.onChange = applyConfig;
     applyConfig();

@@ -44,7 +44,7 @@ export async function suspendOrResumeAll(
   const { command, context } = invocation;
   const nowMs = context.now();
   const request = command.name === "resume" ? undefined : suspensionOf(command, nowMs);
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const outcomes = await invocation.topmost.withAllStacks(async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResumeOne(stack, request)));

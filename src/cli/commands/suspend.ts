@@ -33,7 +33,7 @@ export async function suspendOrResumeStack(
 ): Promise<number> {
   const { command, context } = invocation;
   const suspension = command.name === "resume" ? undefined : suspensionOf(command, context.now());
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   // The selection includes descendants, but they are not written to: they inherit the suspension,
   // and keep their own when the parent is resumed.
   const [outcome] = await invocation.topmost.withEachStack(async ({ stack }) => {

@@ -31,7 +31,10 @@ export async function buildAdHocConfig(
   };
   // In error messages, the last argument replaces the prefix `stacks[0].` of a key.
   const parsed = parseConfig(JSON.stringify(rawConfig), "", "the stack's ");
-  if (parsed.ok) return { ok: true, value: withKubeconfigFlags(parsed.value.config, options) };
+  if (parsed.ok) {
+    const config = { ...parsed.value.config, isAdHoc: true } as const;
+    return { ok: true, value: withKubeconfigFlags(config, options) };
+  }
   const problems = parsed.problems.map((problem) => ({
     ...problem,
     where: "arguments",

@@ -48,6 +48,10 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
     "Lockstep cannot work safely on this [version of Kubernetes](../install.md#kubernetes-versions).",
   ],
   "no-such-stack": ["The stack was never synced to this cluster."],
+  "wrong-cluster": [
+    "The stack's state records another `cluster.name` than the configuration has.",
+    "Select the right context, or [rename the cluster](../install.md#rename-a-cluster).",
+  ],
   "not-ours": [
     "A name that the stack needs, such as for its state or a hook, is in use.",
     "Rename the stack or the hook, or remove the other object if nothing needs it.",
@@ -64,8 +68,8 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
   "no-such-tag": ["The repository or registry has no such tag, or none in the range."],
   "lost-commit": ["The repository does not have the commit, or no longer has it."],
   "behind-cluster": [
-    "The newest commit [may be older](../guides/sources.md#force-pushes-and-mirrors) than what was applied: a mirror lags or was force-pushed, or the running tag is gone.",
-    "Wait for the mirror, or restore the tag. To go back on purpose, run `lockstep sync --confirm-reset <commit>`.",
+    "The newest commit [may be older](../guides/sources.md#force-pushes-and-mirrors) than what was applied: a mirror lags or was force-pushed, the running tag is gone, or it is another repository.",
+    "Wait for the mirror, restore the tag, or correct `source.url`. To go back on purpose, run `lockstep sync --confirm-reset <commit>`.",
   ],
   "host-key-rejected": [
     "The SSH host key is unknown, has changed or is revoked.",

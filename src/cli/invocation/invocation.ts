@@ -4,6 +4,7 @@ import type { Problem } from "../../core/model/base/problem.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { Command, CommandOf, CommandOptions } from "../arguments/command.ts";
+import { requireOwnCluster } from "../context/cluster-check.ts";
 import type { CommandContext, OpenedStack } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { showDocument } from "../output/document.ts";
@@ -84,11 +85,15 @@ export class Invocation<Options extends CommandOptions = CommandOptions> {
     return results.filter((each) => topmostNames.has(each.name) || !isQuiet(each));
   }
 
-  /** Prints on stderr which cluster a command is about to write to. @throws {ClusterError} */
-  async printKubeContext(): Promise<void> {
+  /**
+   * Prints on stderr which cluster a command is about to write to.
+   * @throws {ClusterError} if that is not the cluster of the configuration.
+   */
+  async checkCluster(): Promise<void> {
     const { config } = this.loaded;
     const { inspect, log } = this.context;
-    const { server, context = "" } = await (await inspect(config)).findServerAndContext();
+    const inspector = await inspect(config);
+    const { server, context = "" } = await inspector.findServerAndContext();
     const cluster = {
       kubeconfig: `context ${context} (${server})`,
       "in-cluster": `the cluster of this pod (${server})`,
@@ -96,6 +101,7 @@ export class Invocation<Options extends CommandOptions = CommandOptions> {
     }[config.cluster.connect];
     const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
     log.info(`using ${cluster}${agent}`, NOTICE);
+    await requireOwnCluster(config, inspector.cluster);
   }
 
   show<Document extends object>(

@@ -45,6 +45,8 @@ export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
    * may be used.
    */
   readonly installed?: string;
+  /** Set if it was built for a source on the command line. Its `cluster.name` is then a placeholder. */
+  readonly isAdHoc?: true;
 }
 
 /** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */

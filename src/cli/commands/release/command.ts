@@ -36,7 +36,7 @@ export async function releaseObjects(invocation: InvocationOf<"release">): Promi
   if (anyStack === undefined) return EXIT_CODES.invalidInput;
   const opened = await context.openStack(loaded.config, anyStack, {});
   try {
-    await invocation.printKubeContext();
+    await invocation.checkCluster();
     const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!targetResult.ok) return invocation.reject(targetResult.problems);
     const target = targetResult.value;

@@ -52,7 +52,7 @@ import { explainUnappliedCommit, findUnappliedCommit } from "./unapplied.ts";
  * @throws {AgentError}
  */
 export async function rollBackStack(invocation: InvocationOf<"rollback">): Promise<number> {
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const [exitCode = EXIT_CODES.success] = await invocation.topmost.withEachStack(
     async ({ stack }) => rollBack(stack, invocation),
   );

@@ -17,6 +17,7 @@ import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
+import { requireOwnCluster } from "../../context/cluster-check.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import { readConfigFiles } from "../../context/config-files.ts";
@@ -53,6 +54,7 @@ export async function printInstall(
   }
   const config = await adaptToWorkstation(loaded.config, commandContext);
   const inspector = await commandContext.inspect(config);
+  await requireOwnCluster(config, inspector.cluster);
   const options = await resolveOptions(command, config, inspector.cluster);
   if (!options.ok) return showValidationErrors(command, options.problems, commandContext);
   const { choices, ingress, userPolicy, wasClusterWide } = options.value;

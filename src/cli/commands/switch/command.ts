@@ -42,7 +42,7 @@ export async function switchStacks(selection: SwitchInvocation): Promise<number>
     const expected = "a configuration from lockstep init --from";
     return invocation.reject([{ where: command.config, what, expected }]);
   }
-  await invocation.printKubeContext();
+  await invocation.checkCluster();
   const { cluster } = await context.inspect(loaded.config);
   const rootNames = new Set(loaded.stacks.map(rootNameOf));
   const roots = loaded.config.stacks.filter(({ name }) => rootNames.has(name));

@@ -54,7 +54,7 @@ export async function syncStacks(selection: InvocationOf<"sync">): Promise<numbe
       const setups = opened.map(({ stack }) => stack.setup);
       // `loadAdHocConfig` has already printed the context for a source on the command line.
       if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
-        await withTimeout(invocation.printKubeContext(), command.timeoutMs, setups[0]);
+        await withTimeout(invocation.checkCluster(), command.timeoutMs, setups[0]);
       }
       await (await context.inspect(loaded.config)).requireSupportedVersion();
       const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;

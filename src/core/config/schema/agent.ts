@@ -20,7 +20,13 @@ function listenAddress(fallback: ListenAddress) {
 
 /** `cluster`. */
 export const clusterConfig = section({
-  name: dnsLabel.describe("Name used in report branches and folders."),
+  name: dnsLabel.describe(
+    "Name used in report branches and folders. A stack that was synced under another name refuses this configuration.",
+  ),
+  renamedFrom: z
+    .array(dnsLabel)
+    .optional()
+    .describe("Earlier names of this cluster. Stacks that record one of them get the new name."),
   connect: z
     .enum(["embedded", "in-cluster", "kubeconfig"])
     .describe("`kubeconfig`, `in-cluster` or `embedded`."),

@@ -48,6 +48,7 @@ const CLUSTER_RETRY = {
   "no-cluster": "after-change",
   "cluster-too-old": "after-change",
   "no-such-stack": "after-change",
+  "wrong-cluster": "after-change",
   "not-ours": "after-change",
   "damaged-state": "after-change",
   /** The API server refuses to store the state ConfigMap. The message quotes it. */

@@ -36,6 +36,10 @@ export interface StoredState {
   readonly scope: ApplySetScope;
   /** The last good revision; empty before the first. */
   readonly revision: string;
+  /** For a top-level stack, the `cluster.name` of the configuration that it belongs to. */
+  readonly cluster?: string | undefined;
+  /** For a top-level stack, the repository that its commits come from (`repositoryOrFolderKey`). */
+  readonly repository?: string | undefined;
   /** The stack's status document as JSON text; empty before the first. */
   readonly status: string;
   /**
@@ -207,6 +211,9 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     // A commit that Git does not have fails the history check.
     revision: { ...requiredText("revision"), damage: "tolerated" },
     status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
+    // Another name stops the stack, and another repository is searched for its commits.
+    cluster: { ...optionalText("cluster"), damage: "tolerated" },
+    repository: { ...optionalText("repository"), damage: "tolerated" },
     // A damaged permission permits nothing.
     confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
     confirmedAt: { ...optionalText("confirmedAt"), damage: "tolerated" },

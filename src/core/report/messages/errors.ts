@@ -39,6 +39,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "cluster-too-old": "upgrade the cluster, or select another one",
   "no-such-stack":
     "select the right cluster with --context or cluster.context, or sync the stack first",
+  "wrong-cluster": "",
   "not-ours": "",
   "damaged-state": "",
   "state-refused": "",

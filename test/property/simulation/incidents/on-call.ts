@@ -149,6 +149,8 @@ export class OnCall {
       records: readRecords(server),
       current: readRollback(server),
       reason: "",
+      // An automatic rollback stays as it is.
+      allowsDowngrade: readRollback(server) === undefined,
       nowMs: this.#options.clock.now(),
     });
     if (choice.kind !== "chosen") return;

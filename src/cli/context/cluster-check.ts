@@ -1,0 +1,30 @@
+import { readOrElse } from "../../agent/runtime/reads.ts";
+import type { AgentConfig } from "../../core/config/agent-config.ts";
+import { clusterNamesOf, findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
+import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import type { ClusterPort } from "../../ports/cluster-port.ts";
+
+/**
+ * Guards against the configuration of another cluster, before anything is written. A user who may not read a
+ * state cannot sync its stack either.
+ * @throws {ClusterError} `wrong-cluster` if a top-level stack records another name.
+ */
+export async function requireOwnCluster(
+  config: AgentConfig,
+  cluster: Pick<ClusterPort, "read">,
+): Promise<void> {
+  // An installed agent's configuration comes from this cluster.
+  if (config.installed !== undefined) return;
+  const names = config.stacks.flatMap(({ name, parent, renamedFrom }) =>
+    parent === undefined ? [name, ...renamedFrom] : [],
+  );
+  await Promise.all(
+    names.map(async (name) => {
+      const ref = { id: stateConfigMapId(name, config.agent.namespace), apiVersion: "v1" };
+      const state = await readOrElse(cluster, ref, { denied: () => undefined });
+      if (state?.kind !== "present") return;
+      const error = findWrongCluster(name, readStoredState(state.object), clusterNamesOf(config));
+      if (error !== undefined) throw error;
+    }),
+  );
+}

@@ -1,0 +1,22 @@
+import type { AgentConfig } from "../../config/agent-config.ts";
+import { ClusterError } from "../../model/base/errors.ts";
+import type { StoredState } from "./state-config-map.ts";
+
+/** `cluster.name`, then the earlier names. Empty if the configuration names no cluster. */
+export function clusterNamesOf({ cluster, isAdHoc }: AgentConfig): readonly string[] {
+  return isAdHoc === true ? [] : [cluster.name, ...(cluster.renamedFrom ?? [])];
+}
+
+/** The refusal if the stack's state belongs to the configuration of another cluster. */
+export function findWrongCluster(
+  stack: string,
+  { cluster }: Pick<StoredState, "cluster">,
+  names: readonly string[],
+): ClusterError | undefined {
+  const [name] = names;
+  if (cluster === undefined || name === undefined || names.includes(cluster)) return undefined;
+  return new ClusterError(
+    "wrong-cluster",
+    `nothing was changed: the configuration is for the cluster ${name}, but the stack ${stack} here belongs to the cluster ${cluster}. Select the right one with --context or cluster.context. If you have renamed this cluster, set cluster.renamedFrom: [${cluster}]`,
+  );
+}
