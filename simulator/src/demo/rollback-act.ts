@@ -41,7 +41,13 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   await narrator.printParagraphs([
     "A rollback returns to it without waiting for Git. A database would keep its newer version, unless you allow the downgrade. Watch the order: dependents go first, so that none runs against an older dependency.",
   ]);
-  const request = { stack: SHOP_STACK, records: storedRollouts(demo), reason: "", allowsDowngrade: true, nowMs: now() };
+  const request = {
+    stack: SHOP_STACK,
+    records: storedRollouts(demo),
+    reason: "",
+    allowsDowngrade: true,
+    nowMs: now(),
+  };
   const choice = chooseRollback(request);
   if (choice.kind !== "chosen") return "there is no commit to roll back to";
   narrator.resetClock();

@@ -605,10 +605,11 @@ export class ChildStacks {
  */
 export function currentStatusOf({ source, state, status }: RunningStack): StackStatus | undefined {
   const { parentRollback, requestedRollback } = source.pins;
-  const { inheritedFrom, since } = requestedRollback ?? {};
+  const { allowsDowngrade, inheritedFrom, since } = requestedRollback ?? {};
   const predatesRollback =
     parentRollback.isAboutToAnswer ||
-    (inheritedFrom !== undefined && status.rollback?.since !== since);
+    (inheritedFrom !== undefined &&
+      (status.rollback?.since !== since || status.rollback?.allowsDowngrade !== allowsDowngrade));
   const isOutdated = predatesRollback || statusPredatesSync({ state, status });
   return status.tip === source.tip && !isOutdated ? status : undefined;
 }

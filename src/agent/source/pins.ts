@@ -383,8 +383,9 @@ export class Pins {
   }
 }
 
-type RollbackIdentity = Pick<StoredRollback, "to" | "toInputs" | "since">;
+const ROLLBACK_IDENTITY = ["to", "toInputs", "since", "allowsDowngrade"] as const;
+type RollbackIdentity = Pick<StoredRollback, (typeof ROLLBACK_IDENTITY)[number]>;
 
 function isSameRollback(a: RollbackIdentity | undefined, b: RollbackIdentity | undefined): boolean {
-  return a?.to === b?.to && a?.toInputs === b?.toInputs && a?.since === b?.since;
+  return ROLLBACK_IDENTITY.every((key) => a?.[key] === b?.[key]);
 }

@@ -57,7 +57,13 @@ export class BadReleases {
   async requestRollback(): Promise<void> {
     const { installation, recorder } = this.#deps;
     const { folder, program, variables } = installation;
-    const args = ["rollback", stackNameOf(this.#apps.request), "--allow-downgrade", "--timeout", "3s"];
+    const args = [
+      "rollback",
+      stackNameOf(this.#apps.request),
+      "--allow-downgrade",
+      "--timeout",
+      "3s",
+    ];
     this.#record("request");
     const output = await new Promise<string>((resolve) => {
       execFile(

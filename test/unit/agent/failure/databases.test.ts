@@ -108,6 +108,7 @@ test.each([true, false])(
     expect(agent.statusOf("shop")?.rollout).toBe("complete");
     expect(agent.statusOf("shop")?.lints).toContainEqual({
       where: "StatefulSet.apps/shop/db",
+      code: "VersionKept",
       what: expect.stringMatching(/keeps it as it is.*volume claim.*from db:16.4 to db:15.8/),
     });
   },

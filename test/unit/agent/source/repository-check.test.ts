@@ -85,7 +85,7 @@ test("another repository changes, adds and removes no child, until its parent is
   expect(JSON.stringify(["db", "web"].map((name) => live(agent, `ConfigMap/shop/${name}`)))).toBe(
     before,
   );
-  expect(live(agent, "ConfigMap/shop/mail")).toBeUndefined();
+  expect(live(agent, "ConfigMap/shop/mail")).toEqual({});
   await agent.editState("prod", { revision: tip });
   await agent.clock.advance(120_000);
   expect(live(agent, "ConfigMap/shop/db")).toMatchObject({ data: { x: "other" } });

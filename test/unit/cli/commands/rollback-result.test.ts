@@ -130,8 +130,10 @@ test.for([false, true])(
       });
     }
     expect(listImages()).toEqual(["pg:17.2.0", "web:1.0.0"]);
-    expect(await run("rollback shop --allow-downgrade")).toMatchObject({ code: 0 });
+    const allowed = await run("rollback shop --allow-downgrade --timeout 80s");
+    expect(allowed.code, allowed.stdout).toBe(0);
     expect(listImages()).toEqual(["pg:16.4.0", "web:1.0.0"]);
+    expect((await run("history shop")).stdout).toContain("17.2.0 → 16.4.0");
   },
 );
 
