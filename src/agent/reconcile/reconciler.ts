@@ -1,5 +1,4 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -29,6 +28,7 @@ import { OtherStacks } from "../stacks/other-stacks.ts";
 import { ProjectHold } from "../stacks/project-hold.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
+import { requireOwnState } from "../state/own-state.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import type { Overrides, PassOptions, PassOutcome, PassResult, PassRun } from "./pass.ts";
@@ -444,19 +444,9 @@ export class Reconciler {
   async #readState(isPreview: boolean): Promise<void> {
     this.requests.throwInternalError();
     await this.setup.term?.confirm();
-    await this.#requireOwnState();
+    await requireOwnState(this.setup, this.state);
     await this.restore();
     if (!isPreview) await this.state.followFormerName(this.source.loader);
-  }
-
-  async #requireOwnState(): Promise<void> {
-    const { content } = await this.state.read();
-    const { clusterNames, config, term } = this.setup;
-    const error = term && findWrongCluster(config.name, content, clusterNames);
-    if (error === undefined) return;
-    // A state that is not cached gets no status when the stack stops.
-    this.state.invalidate();
-    throw error;
   }
 
   /**

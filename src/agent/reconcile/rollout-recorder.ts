@@ -42,6 +42,7 @@ import {
   onlyPrunes,
   type RolloutProgress,
 } from "../../core/report/history/observation.ts";
+import { isLateDowngrade } from "../../core/report/history/rollback-result.ts";
 import {
   digestTasks,
   isMigration,
@@ -228,7 +229,10 @@ export class RolloutRecorder {
       hasMoved(records[0], this.#location);
     if (!hasChanged && !mayBeginWithoutWrites) return records;
     const origin = this.#withRemoval(this.#origin(snapshot), plan);
-    const continuesNewestRollout = !this.#isOvertaken && hasSameContent(records[0], origin);
+    const continuesNewestRollout =
+      !this.#isOvertaken &&
+      hasSameContent(records[0], origin) &&
+      !isLateDowngrade(records[0], ownChanges, snapshot);
     const beginsRollout =
       (hasChanged && !continuesNewestRollout) ||
       (await this.#beginsWithoutWrites(origin, listSameSourceRollouts(children)));

@@ -112,7 +112,7 @@ export function showActionForm(
           { class: plan || outcome === "done" ? "plan" : "problem" },
           renderPlanBlocks(blocksOf(result, name), name),
         ),
-      result?.keepsData === true && renderDowngradeLink(path, values),
+      renderDowngradeLink(result, path, values),
       ["done", "refused"].includes(outcome) ? renderWayBack(name, commit) : form,
     ),
   );
@@ -210,7 +210,12 @@ function objectField(
   return html.label(label, element("select", { name: "object", required: "" }, prompt, options));
 }
 
-function renderDowngradeLink(path: string, { to }: FormValues): PageNode {
+function renderDowngradeLink(
+  result: ActionResult | undefined,
+  path: string,
+  { to }: FormValues,
+): ElementContent {
+  if (result?.keepsData !== true) return undefined;
   const query = new URLSearchParams({ ...(to && { to }), allowDowngrade: "true" });
   return html.p(html.a({ href: `${path}?${query.toString()}` }, "Plan it with the downgrades"));
 }

@@ -87,13 +87,23 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     ...ends,
     since: formatTime(request.nowMs),
     reason: request.reason,
-    ...(request.requestedBy !== undefined && { requestedBy: request.requestedBy }),
-    ...(request.isAutomatic === true && { automatic: true as const }),
-    ...(request.allowsDowngrade === true && { allowsDowngrade: true as const }),
+    ...describeRequester(request),
     ...oneStepField(request),
     ...changedSecretsField(undone),
   };
   return { kind: "chosen", rollback, target, undone };
+}
+
+function describeRequester({
+  allowsDowngrade,
+  isAutomatic,
+  requestedBy,
+}: RollbackRequest): Pick<StoredRollback, "allowsDowngrade" | "automatic" | "requestedBy"> {
+  return {
+    ...(requestedBy !== undefined && { requestedBy }),
+    ...(isAutomatic === true && { automatic: true }),
+    ...(allowsDowngrade === true && { allowsDowngrade }),
+  };
 }
 
 /** A request for the active rollback can only allow it to downgrade what it has kept. */

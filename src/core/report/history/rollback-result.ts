@@ -50,3 +50,14 @@ export function listKeptForData(statuses: readonly StackStatus[]): readonly stri
     lints.flatMap(({ code, where }) => (code === "VersionKept" ? where : [])),
   );
 }
+
+/** Whether a rollback that had ended takes back what it kept. That is a rollout of its own. */
+export function isLateDowngrade(
+  newest: RolloutRecord | undefined,
+  changes: readonly Pick<RolloutRecord, "versions">[],
+  { allowsDowngrade }: { readonly allowsDowngrade?: boolean },
+): boolean {
+  if (allowsDowngrade !== true || newest?.outcome !== "succeeded") return false;
+  const recorded = new Set(newest.versions.map(({ id }) => id));
+  return changes.some(({ versions }) => versions.some(({ id }) => !recorded.has(id)));
+}

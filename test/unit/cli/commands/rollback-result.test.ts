@@ -124,16 +124,15 @@ test.for([false, true])(
     const { listImages, release, run } = await runShop(isParent);
     await release({ pg: "16.4.0", web: "1.0.0" }, { pg: "17.2.0", web: "2.0.0" });
     for (const line of ["rollback shop --dry-run", "rollback shop", "rollback shop"]) {
-      expect(await run(line), line).toMatchObject({
+      expect(await run(line)).toMatchObject({
         code: 1,
         stdout: expect.stringMatching(/keeps \S+\/pg, because .* shop --allow-downgrade"\n$/),
       });
     }
     expect(listImages()).toEqual(["pg:17.2.0", "web:1.0.0"]);
-    const allowed = await run("rollback shop --allow-downgrade --timeout 80s");
-    expect(allowed.code, allowed.stdout).toBe(0);
+    expect(await run("rollback shop --allow-downgrade --timeout 80s")).toMatchObject({ code: 0 });
     expect(listImages()).toEqual(["pg:16.4.0", "web:1.0.0"]);
-    expect((await run("history shop")).stdout).toContain("17.2.0 → 16.4.0");
+    expect((await run(`history ${isParent ? "pg" : "shop"}`)).stdout).toContain("17.2.0 → 16.4.0");
   },
 );
 
