@@ -443,7 +443,6 @@ export class Reconciler {
 
   async #readState(isPreview: boolean): Promise<void> {
     this.requests.throwInternalError();
-    await this.setup.term?.confirm();
     await requireOwnState(this.setup, this.state);
     await this.restore();
     if (!isPreview) await this.state.followFormerName(this.source.loader);

@@ -2,6 +2,7 @@ import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
   type AgentConfig,
+  clusterNamesOf,
   compileAllowRule,
   configuredDeadlineMsOf,
   type IgnoreRuleConfig,
@@ -19,7 +20,6 @@ import { KnownCredentials } from "../../core/model/masking/known-credentials.ts"
 import { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
 import { applySetId } from "../../core/plan/inventory/apply-set.ts";
-import { clusterNamesOf } from "../../core/plan/inventory/cluster-name.ts";
 import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";

@@ -2,11 +2,15 @@ import { findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "./store.ts";
 
-/** Reads the state. @throws {ClusterError} `wrong-cluster` if a leader finds that of another cluster's stack. */
+/**
+ * Confirms that a leader may use the state: it has the Lease, and the configuration of this cluster.
+ * @throws {ClusterError}
+ */
 export async function requireOwnState(
   { clusterNames, config, term }: Pick<StackSetup, "clusterNames" | "config" | "term">,
   state: Pick<StateStore, "invalidate" | "read">,
 ): Promise<void> {
+  await term?.confirm();
   const { content } = await state.read();
   const error = term && findWrongCluster(config.name, content, clusterNames);
   if (error === undefined) return;

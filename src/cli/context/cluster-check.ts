@@ -1,6 +1,6 @@
 import { readOrElse } from "../../agent/runtime/reads.ts";
-import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { clusterNamesOf, findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
+import { type AgentConfig, clusterNamesOf } from "../../core/config/agent-config.ts";
+import { findWrongCluster } from "../../core/plan/inventory/cluster-name.ts";
 import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 

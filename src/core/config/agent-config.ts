@@ -49,6 +49,11 @@ export interface AgentConfig extends Without<ConfigFile, "cluster" | "stacks"> {
   readonly isAdHoc?: true;
 }
 
+/** `cluster.name`, then the earlier names. Empty if the configuration names no cluster. */
+export function clusterNamesOf({ cluster, isAdHoc }: AgentConfig): readonly string[] {
+  return isAdHoc === true ? [] : [cluster.name, ...(cluster.renamedFrom ?? [])];
+}
+
 /** The listener for Git webhooks. Exactly one of `secretFile` and `secretEnv` is set. */
 export type WebhooksConfig = NonNullable<AgentConfig["agent"]["hooks"]>;
 

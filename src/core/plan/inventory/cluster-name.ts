@@ -1,11 +1,5 @@
-import type { AgentConfig } from "../../config/agent-config.ts";
 import { ClusterError } from "../../model/base/errors.ts";
 import type { StoredState } from "./state-config-map.ts";
-
-/** `cluster.name`, then the earlier names. Empty if the configuration names no cluster. */
-export function clusterNamesOf({ cluster, isAdHoc }: AgentConfig): readonly string[] {
-  return isAdHoc === true ? [] : [cluster.name, ...(cluster.renamedFrom ?? [])];
-}
 
 /** The refusal if the stack's state belongs to the configuration of another cluster. */
 export function findWrongCluster(

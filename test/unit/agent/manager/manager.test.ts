@@ -221,11 +221,20 @@ async function settleMove(fake: FakeManager): Promise<object> {
   return { deletes: deleteRequests(fake), owner: ownerOf(fake, "x"), inSync };
 }
 
+/** Gives a repository the earlier commits of the one that it replaces. */
+function addHistory(fake: FakeManager, name: string, ...commits: Record<string, string>[]): void {
+  const repository = fake.repository(name);
+  const { tip } = repository;
+  for (const each of commits) repository.commit(each);
+  repository.tip = tip;
+}
+
 const MOVED_OUTCOME = { deletes: [], owner: "b", inSync: [true, true] };
 
 describe("an object that moves to another stack is not deleted", () => {
   test("if one configuration edit drops it from its stack and adds the other stack", async () => {
     const fake = runWithRepositories({ a: "a x", narrow: "a", b: "x" });
+    addHistory(fake, "narrow", files("a x"));
     await fake.install({ a: {} });
     fake.declare({ a: { repository: "narrow" }, b: {} });
     expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
@@ -244,6 +253,8 @@ describe("an object that moves to another stack is not deleted", () => {
 
   test("if the other stack still runs with its previous settings", async () => {
     const fake = runWithRepositories({ a: "a x", narrow: "a", b: "b", wide: "b x" });
+    addHistory(fake, "narrow", files("a x"));
+    addHistory(fake, "wide", files("b"), files("b", "2"));
     await fake.install({ a: {}, b: {} });
     const write = delayApply(fake, "b");
     fake.repository("b").commit(files("b", "2"));

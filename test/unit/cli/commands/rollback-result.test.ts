@@ -2,7 +2,9 @@ import { expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
+import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
@@ -121,7 +123,7 @@ test("a rollback whose own workload does not come back has failed", async () => 
 test.for([false, true])(
   "a rollback keeps a workload with data, until a second one allows the downgrade (parent: %s)",
   async (isParent) => {
-    const { listImages, release, run } = await runShop(isParent);
+    const { fake, listImages, release, run } = await runShop(isParent);
     await release({ pg: "16.4.0", web: "1.0.0" }, { pg: "17.2.0", web: "2.0.0" });
     for (const line of ["rollback shop --dry-run", "rollback shop", "rollback shop"]) {
       expect(await run(line)).toMatchObject({
@@ -132,7 +134,8 @@ test.for([false, true])(
     expect(listImages()).toEqual(["pg:17.2.0", "web:1.0.0"]);
     expect(await run("rollback shop --allow-downgrade --timeout 80s")).toMatchObject({ code: 0 });
     expect(listImages()).toEqual(["pg:16.4.0", "web:1.0.0"]);
-    expect((await run(`history ${isParent ? "pg" : "shop"}`)).stdout).toContain("17.2.0 → 16.4.0");
+    const [newest] = parseRollouts(stateText(fake.cluster, isParent ? "pg" : "shop", "rollouts"));
+    expect(newest).toMatchObject({ outcome: "succeeded", versions: [{ after: "16.4.0" }] });
   },
 );
 
