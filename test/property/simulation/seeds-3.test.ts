@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import {
   CAUSES,
+  DEFAULTS,
   FAMILY,
   ONE_STACK,
   RELEASES,
@@ -77,6 +78,16 @@ describe("a release is rolled back only for its own faults, and never across a m
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(CAUSES, range)).toEqual([]);
+    },
+  );
+});
+
+describe("with default settings, in sync means that the pods run what Git says, and no data goes unasked", () => {
+  test.each(seedRangesOfShard(DEFAULTS, 3))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(DEFAULTS, range)).toEqual([]);
     },
   );
 });

@@ -1,4 +1,5 @@
 import { suiteSize } from "../../support/runner/soak.ts";
+import { playDefaults } from "./defaults/scenario.ts";
 import { FamilyScenario } from "./family/scenario.ts";
 import { playCauses } from "./releases/causes.ts";
 import { playReleases } from "./releases/scenario.ts";
@@ -52,6 +53,11 @@ export const RELEASES: Simulation = {
 export const CAUSES: Simulation = {
   seedCount: suiteSize({ sample: 12, soak: 2000 }),
   play: playCauses,
+};
+
+export const DEFAULTS: Simulation = {
+  seedCount: suiteSize({ sample: 24, soak: 2000 }),
+  play: playDefaults,
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */
