@@ -1,5 +1,6 @@
 import { formatEditId } from "../../core/drift/disclosure/edit-id.ts";
 import {
+  addsToConfigMap,
   holdsSecretValue,
   type KeptDrift,
   selectFitting,
@@ -120,7 +121,7 @@ export class EditKeeper {
     });
   }
 
-  /** A program can make its edit again, unless that is a Secret's value, which it may have made up. */
+  /** A program can make its edit again, unless that is a value which it may have made up. */
   #select(
     drifts: readonly KeptDrift[],
     isManual: boolean,
@@ -128,7 +129,7 @@ export class EditKeeper {
     const isKept = drifts.some((drift) =>
       kindKey(drift.id) === "Secret"
         ? holdsSecretValue(drift)
-        : isManual && this.#deps.isWithheld(drift),
+        : (isManual || addsToConfigMap(drift)) && this.#deps.isWithheld(drift),
     );
     return isKept ? [{ drifts, isManual }] : [];
   }

@@ -43,6 +43,11 @@ export function holdsSecretValue({ id, live }: KeptDrift): boolean {
   return kindKey(id) === "Secret" && live !== undefined;
 }
 
+/** Whether the revert of a drift removes a key from a ConfigMap. */
+export function addsToConfigMap({ id, class: kind }: KeptDrift): boolean {
+  return kindKey(id) === "ConfigMap" && kind === "added";
+}
+
 /** Whether the manifests have all values of an edit, as after `lockstep adopt --edit`. */
 export function isCommitted(
   edits: readonly WithheldEdit[],

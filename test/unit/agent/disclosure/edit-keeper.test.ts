@@ -70,12 +70,18 @@ test("a withheld edit is stored whole before its revert, and the report and pull
   expect([...shop.reportBranch.files.values()].join()).toContain(command);
 });
 
-test("a harmless edit, and a program's edit of a ConfigMap, need no Secret", async () => {
+test("a harmless edit, and a program's change of a ConfigMap's value, need no Secret", async () => {
   const shop = await runShop();
   await shop.edit({ x: "2" });
   await shop.edit({ x: PASSWORD }, MAP, "tuner");
   expect(shop.status().drift).toHaveLength(2);
   expect(shop.cluster.requests.filter((line) => line.includes(EDITS))).toEqual([]);
+});
+
+test("a key that a program adds to a ConfigMap is kept before its revert", async () => {
+  const shop = await runShop();
+  await shop.edit({ "cluster-id": PASSWORD }, MAP, "operator");
+  expect((await shop.kept()).map(({ drifts }) => drifts[0].live)).toEqual([PASSWORD]);
 });
 
 test("each value that a revert removes from a Secret is kept, without a pull request and from any manager", async () => {
