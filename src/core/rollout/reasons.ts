@@ -367,6 +367,16 @@ export const REASONS = {
     message: ({ have }) =>
       `is held because taking it over would remove keys that Git lacks: ${have}`,
   },
+  RemovesClaims: {
+    label: "would lose claims",
+    cause: "Scaling the StatefulSet down to Git's count would delete the claims of running pods.",
+    nextStep: "Raise `replicas` in Git, or confirm with `--confirm-prune`.",
+    endsBy: "user",
+    failsPreview: "never",
+    becomesStalled: false,
+    isWholeSentence: true,
+    message: ({ have }) => `is held because scaling it down would delete claims: ${have}`,
+  },
   HeldAfterUpgrade: {
     label: "awaits a sync",
     cause: "The agent was upgraded, and its new rules would change, create or run the object.",

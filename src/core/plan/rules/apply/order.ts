@@ -22,6 +22,7 @@ import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
 import { checkRevertibleDrift } from "./revertible-drift.ts";
+import { checkScaleDown } from "./scale-down.ts";
 import { checkSecretKeys } from "./secret-keys.ts";
 import { checkServiceSelector } from "./service-selector.ts";
 import { checkCrdRevert, checkSharedObject } from "./shared-object.ts";
@@ -82,6 +83,7 @@ export const WRITE_RULES: RuleList<WriteSubject, ApplyHold> = {
     checkCycleAcrossStacks,
     checkEmptyStart,
     checkSecretKeys,
+    checkScaleDown,
     checkClaimTemplates,
     checkCrdRevert,
     checkWriteBackoff,
