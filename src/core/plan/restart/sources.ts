@@ -1,4 +1,5 @@
 import { findProducedSecret, SECRET_PRODUCERS } from "../../catalogue/security/secret-producers.ts";
+import { hasCertificate } from "../../manifests/inputs/generated/generated-fields.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
@@ -204,8 +205,9 @@ function stateOfObject(
   if (triggersRestarts(object, item, context)) return watched;
   const { restarts } = context.snapshot.rules;
   const isByDefault = !isRolledOutByOperator(object, item, context);
-  if (isByDefault && isFollowedByDefault(usedSource, restarts)) {
-    const followed = { ...watched, readKeys: usedSource.startKeys };
+  const startKeys = isRenewed(object, context) ? usedSource.readKeys : usedSource.startKeys;
+  if (isByDefault && isFollowedByDefault({ startKeys }, restarts)) {
+    const followed = { ...watched, readKeys: startKeys };
     const committed = findCommitted(followed, isLive, context);
     if (committed !== undefined) return { ...followed, committed };
   }
@@ -223,6 +225,12 @@ function stateOfObject(
 function hadLabel(use: SourceUse): boolean {
   const { isLabelled } = use.item.history.sourceReads?.get(use.slot) ?? {};
   return use.wasWatched && (isLabelled ?? (use.marks?.uids.size ?? 0) > 0);
+}
+
+/** Whether Lockstep renews a certificate in the source. Few programs read one again, even from a volume. */
+function isRenewed(object: JsonObject, { states }: PlanContext): boolean {
+  const { rendering } = states.get(objectKey(idOf(object)))?.manifest ?? {};
+  return rendering?.generated.some(hasCertificate) === true;
 }
 
 /** Flagger analyses a change of the source itself, and then gives a copy of it to the pods that serve. */

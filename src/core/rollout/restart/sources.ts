@@ -83,7 +83,7 @@ function sourceOf({ kind, name }: KeyReference): string {
 
 /** Whether a commit to the source restarts the pods without an opt-in. */
 export function isFollowedByDefault(
-  { startKeys }: UsedConfigSource,
+  { startKeys }: Pick<UsedConfigSource, "startKeys">,
   { watch }: Pick<RestartRules, "watch">,
 ): boolean {
   return watch === "commits" && startKeys?.length !== 0;

@@ -74,6 +74,10 @@ export function isBase64Field(body: JsonObject, path: readonly PathSegment[]): b
   return (body["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
 }
 
+export function hasCertificate({ pinned }: GeneratedField): boolean {
+  return pinned?.[0].includes("-----BEGIN CERTIFICATE-----") === true;
+}
+
 /** Whether two values differ only in the order of their words, as with the template functions `keys` and `values`. */
 export function isReordered(firstValue: Json, secondValue: Json): boolean {
   const [words, secondWords] = [firstValue, secondValue].map((value) =>

@@ -1,6 +1,6 @@
 import { KeyObject, webcrypto } from "node:crypto";
 import { expect, test } from "vitest";
-import { textAt } from "../../../../../src/core/model/object/json.ts";
+import { objectAt, textAt } from "../../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../../src/ports/renderer.ts";
 import { live } from "../../../../support/agent/child-removal.ts";
 import { runParent } from "../../../../support/agent/child-stacks.ts";
@@ -25,7 +25,7 @@ function marker(label: string, letter: string): string {
 }
 
 /** Runs a chart whose certificate is valid for half an hour. Each render has the same one, as from a cache. */
-async function install() {
+async function install(files = {}) {
   const manager = runFakeManager();
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
@@ -55,13 +55,29 @@ async function install() {
     }),
   };
   manager.hooks.renderers = [renderer];
-  const agent = await runParent(FILES, { children: undefined }, manager);
+  const agent = await runParent({ ...FILES, ...files }, { children: undefined }, manager);
   const first = textAt(live(agent, "Secret/shop/tls"), "data", "cert");
   return {
     agent,
     isRenewed: () => textAt(live(agent, "Secret/shop/tls"), "data", "cert") !== first,
   };
 }
+
+test("a renewal restarts the pods that mount the certificate", async () => {
+  const spec = {
+    containers: [{ name: "web", volumeMounts: [{ name: "tls", mountPath: "/tls" }] }],
+    volumes: [{ name: "tls", secret: { secretName: "tls" } }],
+  };
+  const web = { apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "web" } };
+  const { agent } = await install({
+    "clusters/prod/web.yaml": JSON.stringify({ ...web, spec: { template: { spec } } }),
+  });
+  const template = () => objectAt(live(agent, "Deployment.apps/shop/web"), "spec", "template");
+  await agent.clock.advance(19 * MINUTE_MS);
+  expect(template()).toEqual({ spec });
+  await agent.clock.advance(2 * MINUTE_MS);
+  expect(template()).toHaveProperty("metadata.annotations");
+});
 
 test("a running agent renews a certificate when its last third begins", async () => {
   const { agent, isRenewed } = await install();
