@@ -6,6 +6,7 @@ import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findCopiedSources } from "../../rollout/owned/primary.ts";
 import type { ConfigSource, ConfigSourceState } from "../../rollout/restart/decision.ts";
+import { listEntries } from "../../rollout/restart/keys.ts";
 import { ABSENT, NOT_WATCHED, type RestartMarks, slotOf } from "../../rollout/restart/marks.ts";
 import {
   hasWatchLabel,
@@ -203,6 +204,7 @@ function stateOfObject(
   const { item, usedSource } = consumer;
   const watched = { kind: "present", object, isLive, readKeys: usedSource.readKeys } as const;
   if (triggersRestarts(object, item, context)) return watched;
+  if (hasAppearedBeforeUpgrade(object, consumer, context)) return { kind: "unwatched" };
   const { restarts } = context.snapshot.rules;
   const isByDefault = !isRolledOutByOperator(object, item, context);
   const startKeys = isRenewed(object, context) ? usedSource.readKeys : usedSource.startKeys;
@@ -231,6 +233,23 @@ function hadLabel(use: SourceUse): boolean {
 function isRenewed(object: JsonObject, { states }: PlanContext): boolean {
   const { rendering } = states.get(objectKey(idOf(object)))?.manifest ?? {};
   return rendering?.generated.some(hasCertificate) === true;
+}
+
+/**
+ * An earlier release did not see an unlabelled source appear outside the stack, and left it marked as absent.
+ * Dropping that mark lets the next pass begin with the present content.
+ */
+function hasAppearedBeforeUpgrade(
+  object: JsonObject,
+  { marks, slot, usedSource }: SourceUse,
+  { snapshot, states }: PlanContext,
+): boolean {
+  return (
+    marks?.bySlot.get(slot)?.baseline === ABSENT &&
+    snapshot.upgrade !== undefined &&
+    !states.has(objectKey(idOf(object))) &&
+    listEntries(object, usedSource.startKeys).length > 0
+  );
 }
 
 /** Flagger analyses a change of the source itself, and then gives a copy of it to the pods that serve. */

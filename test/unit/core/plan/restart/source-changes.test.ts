@@ -103,7 +103,9 @@ function liveWithContentDigest(content: string, revision = NEW_COMMIT): JsonObje
   // A slot is the suffix that identifies the Secret in the annotation's key.
   const slot = slotOf({ kind: "Secret", name: "db" }, digest);
   const marks = {
-    bySlot: new Map([[slot, { baseline: `k.${content}`, content: undefined }]]),
+    bySlot: new Map([
+      [slot, { baseline: content === "absent" ? content : `k.${content}`, content: undefined }],
+    ]),
     uids: new Set<string>(),
   };
   const { body } = buildDesiredObject(WEB, {
@@ -294,3 +296,20 @@ describe("a commit that changes a Secret, and whether it is watched", () => {
     expect(isRestarted(git, { web: liveWithContentDigest("one", OLD_COMMIT) })).toBe(false);
   });
 });
+
+test.each([
+  ["restart", undefined],
+  ["record", { holds: () => true, applied: new Map(), done: new Set<string>(), isAhead: false }],
+])(
+  "another stack's Secret that is marked as absent gives a %s with the upgrade %j",
+  (why, upgrade) => {
+    const metadata = "{ name: db, namespace: shop, labels: { lockstep.dev/stack: other } }";
+    const body = yaml(`{ apiVersion: v1, kind: Secret, data: { a: YQ== }, metadata: ${metadata} }`);
+    const db = applyObject(undefined, body, "lockstep");
+    const live = [liveWithContentDigest("absent")];
+    const sources = { ...sourceViewOf(""), watched: new Map([[SECRET_KEY, db]]) };
+    const snapshot = { ...snapshotOf({ git: [WEB], live }), isSinglePass: true, sources, upgrade };
+    const { plan } = planWithQueryResults(snapshot, { live: [...live, db] });
+    expect(plan.objects[0]?.step?.why).toBe(why);
+  },
+);

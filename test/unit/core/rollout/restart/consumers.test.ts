@@ -44,6 +44,13 @@ test.each<Row>([
     expected: "none: it has no label lockstep.dev/watched-by: lockstep",
   },
   {
+    what: "a Secret from a stack's Git",
+    kind: "apps/v1 Deployment",
+    body: WORKLOAD_BODY,
+    labels: { "lockstep.dev/stack": "settings" },
+    expected: "restart: a commit counts if it changes a key that a container reads at its start",
+  },
+  {
     what: "a workload with restart: on",
     kind: "apps/v1 StatefulSet",
     body: WORKLOAD_BODY,
