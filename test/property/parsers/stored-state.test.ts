@@ -37,6 +37,7 @@ import {
   formatSwitchRecord,
   parseSwitchRecord,
 } from "../../../src/core/plan/inventory/switch-record.ts";
+import { parsePausedSync } from "../../../src/core/plan/inventory/sync-request.ts";
 import { parseActions } from "../../../src/core/report/documents/actions.ts";
 import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
 import {
@@ -312,6 +313,16 @@ describeParser("hot-fixes", {
       },
     ],
     requests: [["a", ago(1)]],
+  }),
+});
+
+describeParser("a paused sync", {
+  parse: parsePausedSync,
+  isRejection: (paused) => paused === undefined,
+  write: (paused) => JSON.stringify(paused),
+  samples: jsonSamples({
+    request: { requestedSync: "a", requestedPrune: "a", approvedContent: ["shop=b"] },
+    stacks: ["shop"],
   }),
 });
 

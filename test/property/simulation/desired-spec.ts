@@ -98,6 +98,10 @@ export function manifestOf(
         count: desiredSpec.replicas,
         config: configText(desiredSpec),
         ...ref,
+        // Its claims stay, so its prune needs no confirmation.
+        ...(identity.kind === "Elasticsearch" && {
+          volumeClaimDeletePolicy: "DeleteOnScaledownOnly",
+        }),
       }
     : workloadSpec(id.name, desiredSpec, identity.tagging);
   const body: JsonObject = { apiVersion, kind: id.kind, metadata, spec };

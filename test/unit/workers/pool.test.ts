@@ -39,12 +39,13 @@ test.each([
   ],
 ])("the event loop goes on while %s is parsed", async (_, text, variables) => {
   const file = { path: "a.yaml", text };
-  let hasTurned = false;
-  setImmediate(() => {
-    hasTurned = true;
-  });
-  expect(await parseFileAsync(file, variables)).toEqual(parseFile(file, variables));
-  expect(hasTurned).toBe(true);
+  const parsing = parseFileAsync(file, variables);
+  // A tick comes after all promises that need no event.
+  const tick = Promise.resolve().then(
+    async () => new Promise((resolve) => process.nextTick(resolve)),
+  );
+  expect(await Promise.race([parsing, tick])).toBeUndefined();
+  expect(await parsing).toEqual(parseFile(file, variables));
 });
 
 test("ordinary YAML of medium length starts no thread, and keeps its lines", async () => {

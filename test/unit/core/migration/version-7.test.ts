@@ -67,8 +67,8 @@ test.each([
     "it is being deleted and waits for finalizers: a",
     "it is being deleted and waits for finalizers: a",
   ],
-  ["removed from Git", "deleted"],
-])("an old pruned orphan with the reason %j is described as before", (reason, expected) => {
+  ["removed from Git", "being deleted"],
+])("an old pruned orphan with the reason %j is described as %j", (reason, expected) => {
   const { orphans } = storeAndRead({
     orphans: [{ id: "ConfigMap/shop/a", action: "prune", reason }],
   });
