@@ -1,4 +1,3 @@
-import { ClusterError } from "../../core/model/base/errors.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
@@ -15,7 +14,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StateStore } from "../state/store.ts";
+import { isRefusal, type StateStore } from "../state/store.ts";
 import type { Announcer } from "./announcer.ts";
 import {
   acknowledgeRevertRequests,
@@ -208,7 +207,7 @@ export class Executor {
     if (steps.length > 0 || !isProvisional) {
       await source.inputs.storeActive(steps.length > 0).catch(async (error: unknown) => {
         // What refuses the inputs Secret may refuse the state too, and reverts need neither.
-        if (error instanceof ClusterError && state.refusal === undefined) await state.retry();
+        if (isRefusal(error) && state.refusal === undefined) await state.retry();
         if (state.refusal === undefined) throw error;
       });
     }

@@ -74,6 +74,10 @@ const REFUSALS: ReadonlySet<ClusterErrorCode> = new Set([
   "webhook-failed",
 ]);
 
+export function isRefusal(error: unknown): error is ClusterError {
+  return error instanceof ClusterError && REFUSALS.has(error.code);
+}
+
 /** The shortest time between two attempts to write a state that is refused. */
 const REFUSED_RETRY_MS = 4_000;
 
@@ -249,8 +253,7 @@ export class StateStore {
       return this.isWritable && (await this.update(change, agentCluster, isForced));
     } catch (error) {
       // Without `current`, it is the read that has failed, and the stack may be suspended.
-      const isRefusal = error instanceof ClusterError && REFUSALS.has(error.code);
-      if (!isRefusal || this.#current === undefined) throw error;
+      if (!isRefusal(error) || this.#current === undefined) throw error;
       const message = `only reverts go on until the state can be written again: ${error.message}`;
       this.setRefusal(new ClusterError("state-refused", message, { cause: error }));
       return false;

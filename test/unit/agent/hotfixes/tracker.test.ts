@@ -372,7 +372,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("is not updated while new edits may contain a value from an unwatched Secret that cannot be read", async () => {
-    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG]);
+    const shop = await openShopWithHotfix([PULL_REQUEST_CONFIG, "secrets: { watch: labelled }"]);
     const { cluster } = shop.fake();
     const value = "from-an-operator";
     const metadata = { name: "cache", namespace: "shop" };
