@@ -101,6 +101,7 @@ export class Invocation<Options extends CommandOptions = CommandOptions> {
     }[config.cluster.connect];
     const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
     log.info(`using ${cluster}${agent}`, NOTICE);
+    await inspector.requireSupportedVersion();
     await requireOwnCluster(config, inspector.cluster);
   }
 
