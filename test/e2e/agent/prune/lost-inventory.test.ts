@@ -129,7 +129,8 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     const stack = await openSyncedStack(DATABASE, WEB);
     await deleteStateConfigMap(stack);
     await removeFromGit(stack, DATABASE, WEB);
-    const restartedStack = await openTestStack({ reuseFrom: stack });
+    const config = ["prune: { limit: { percent: 100 } }"];
+    const restartedStack = await openTestStack({ reuseFrom: stack, config });
     expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
     expect(await admin().find(addressIn(stack.namespace, DATABASE))).toBeUndefined();
   });

@@ -42,7 +42,8 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
 }
 
 async function openSyncedStack(): Promise<TestStack> {
-  const stack = await openTestStack();
+  // The tests remove its last workloads.
+  const stack = await openTestStack({ config: ["prune: { limit: { percent: 100 } }"] });
   await stack.commit(manifestFiles(KEPT, DATABASE, WEB));
   await stack.sync();
   return stack;

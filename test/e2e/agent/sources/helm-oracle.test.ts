@@ -59,6 +59,10 @@ const INTENDED_DIFFERENCES: Readonly<
     droppedAtTakeOver.includes(object) &&
     (field === "exists" ? helm === undefined : field.startsWith("data.tls.")),
 
+  "Pods restart for a changed value that they read at their start": ({ field, helm }) =>
+    field.startsWith("spec.template.metadata.annotations.lockstep.dev/content-") &&
+    helm === undefined,
+
   "A take-over without a change runs the upgrade hooks, even at revision 1": (
     { object, field, helm },
     { isAtHelmRevision },
