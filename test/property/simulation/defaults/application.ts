@@ -85,8 +85,8 @@ export function manifestsOf(application: Application): readonly JsonObject[] {
   return [
     source("ConfigMap", "settings", settings),
     source("Secret", "tokens", tokens),
-    ...DEPLOYMENTS.map((name) => workload("Deployment", name, application)),
-    workload("StatefulSet", database, application, { volumeClaimTemplates: [claim] }),
+    ...DEPLOYMENTS.map((name) => workloadOf("Deployment", name, application)),
+    workloadOf("StatefulSet", database, application, { volumeClaimTemplates: [claim] }),
     ...(cloudDatabase
       ? [{ ...cloud, metadata: { name: cloudDatabase }, spec: { engine: "postgres" } }]
       : []),
@@ -102,7 +102,7 @@ function source(kind: string, name: string, versions: Record<string, number>): J
   return { apiVersion: "v1", kind, metadata: { name }, data: Object.fromEntries(data) };
 }
 
-function workload(kind: string, name: string, { images }: Application, spec = {}): JsonObject {
+function workloadOf(kind: string, name: string, { images }: Application, spec = {}): JsonObject {
   const role = roleOf(name);
   const labels = { app: name };
   const { container, ...pod } = POD_SPECS[role];

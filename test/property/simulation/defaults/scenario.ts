@@ -119,8 +119,8 @@ class DefaultsScenario {
   #deleteAll(): void {
     const world = this.#world;
     world.note("someone deletes all objects of the namespace");
-    for (const pod of [...world.controllers.pods]) world.controllers.evict(pod.workload);
-    for (const live of [...world.objects.values()]) {
+    for (const pod of world.controllers.pods) world.controllers.evict(pod.workload);
+    for (const live of world.objects.values()) {
       const key = objectKey(idOf(live));
       if (idOf(live).namespace === NAMESPACE) world.store(key, undefined);
       else if (live["kind"] === "PersistentVolume") world.store(key, release(live));

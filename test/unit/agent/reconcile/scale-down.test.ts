@@ -24,7 +24,7 @@ async function runDatabase(whenScaled: string) {
     ...fake,
     commit,
     replicas: () => numberAt(cluster.objects.get(KEY), "spec", "replicas"),
-    async scale(replicas: number, readyReplicas: number) {
+    async scale(this: void, replicas: number, readyReplicas: number) {
       const scaled = editObject(cluster.objects.get(KEY), "kubectl-edit", { spec: { replicas } });
       cluster.put(withStatus(scaled, { readyReplicas }));
       await clock.advance(5_000);

@@ -72,7 +72,9 @@ test("a renewal restarts the pods that mount the certificate", async () => {
   const { agent } = await install({
     "clusters/prod/web.yaml": JSON.stringify({ ...web, spec: { template: { spec } } }),
   });
-  const template = () => objectAt(live(agent, "Deployment.apps/shop/web"), "spec", "template");
+  function template() {
+    return objectAt(live(agent, "Deployment.apps/shop/web"), "spec", "template");
+  }
   await agent.clock.advance(19 * MINUTE_MS);
   expect(template()).toEqual({ spec });
   await agent.clock.advance(2 * MINUTE_MS);
