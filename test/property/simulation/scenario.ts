@@ -1,3 +1,4 @@
+import { confirmPrune } from "../../../src/agent/operations/controls.ts";
 import { formatTime } from "../../../src/core/model/base/time.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { loseLease } from "../../support/agent/leadership.ts";
@@ -417,10 +418,22 @@ export class Scenario {
     for (let round = 0; round < rounds; round += 1) {
       await this.#passIfTriggered();
       if (isDone()) return true;
+      await this.#confirmMove();
       runAllOperators(this.#environment);
       this.#clock.advance(10_000);
     }
     return false;
+  }
+
+  /** A commit that replaces one Elasticsearch with another looks like a rename, so the user confirms it. */
+  async #confirmMove(): Promise<void> {
+    const { stack } = this.#leader;
+    const blockers = stack.status.objects.flatMap((each) => each.blockers);
+    const commit = blockers.find(({ reason }) => reason === "ProbableMove")?.confirm;
+    if (commit === undefined) return;
+    this.#environment.trace(() => "a user confirms the move");
+    await confirmPrune(stack, commit);
+    this.#leader.isPassRequested = true;
   }
 
   async #runUntilInSync(): Promise<void> {
