@@ -29,7 +29,7 @@ interface ScaledObject {
 
 /**
  * Finds the fields that an autoscaler of these kinds may have raised above Git's value, by editing the object.
- * The field manager is no evidence: whoever last wrote any part of an atomic list owns all of it.
+ * The field manager is no evidence: the last manager to write part of an atomic list owns all of it.
  */
 export function findRaisedPaths(
   { body, live, appliedBody }: ScaledObject,

@@ -389,7 +389,7 @@ export interface Snapshot {
   readonly confirmedOrphans?: ReadonlySet<string> | undefined;
   /**
    * The data that the stack has had, and an id for each confirmation that now stands at the stack or an
-   * ancestor. `undefined` for the environment of a pull request, whose data nobody would confirm.
+   * ancestor. `undefined` for the environment of a pull request, which is created and deleted without confirmations.
    */
   readonly data?:
     | { readonly record: DataRecord; readonly confirmations: readonly string[] }

@@ -113,7 +113,7 @@ const condition = z.object({
     "RestartsSlowed",
     /** A watched Secret or ConfigMap has lost its label and then changed. */
     "RestartMissed",
-    /** Its pods keep an old value of a Secret or ConfigMap that nobody has asked to watch. */
+    /** Its pods keep an old value of a Secret or ConfigMap that is not opted in to restarts. */
     "OldValue",
     /** Nothing changes until a person takes the step in the message. */
     "ActionRequired",

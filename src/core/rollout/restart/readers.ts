@@ -90,7 +90,7 @@ export function selectReadersOf(
 const BY_HAND = [RESTARTED_AT, "kubectl.kubernetes.io/restartedAt"];
 
 /**
- * The pods that a running rollout is going to replace, whoever began it. The annotations show a restart
+ * The pods that a running rollout is going to replace, whatever its cause. The annotations show a restart
  * by hand before the controller has seen it.
  */
 export function listReplacedPods(rollout: RolloutStatus): readonly JsonObject[] {
