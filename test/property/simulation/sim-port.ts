@@ -24,6 +24,7 @@ import type {
 } from "../../../src/ports/cluster-port.ts";
 import { mirrorMap } from "../../support/agent/mirror-map.ts";
 import { applyJsonPatch } from "../../support/agent/server-side-apply.ts";
+import { WRITE_CHANNEL } from "../../support/agent/write-channel.ts";
 import type { SimServer } from "./sim-server.ts";
 
 /** Thrown when the agent's process is killed during a request. */
@@ -119,7 +120,9 @@ export class SimPort implements ClusterPort {
         : this.#hooks.write(key, body, () => this.#server.apply(body, { isDryRun: false }));
     await this.#request(isDryRun ? "dry-run" : "apply", key, send);
     const isCreated = this.#server.read(key) === undefined;
-    return { object: send(), isCreated };
+    const object = send();
+    if (!isDryRun) WRITE_CHANNEL.publish({ verb: "apply", key, content: body });
+    return { object, isCreated };
   }
 
   /** The agent calls this only for objects that have no manifest. Only its Secrets are stored. */
@@ -158,7 +161,9 @@ export class SimPort implements ClusterPort {
       return after;
     };
     await this.#request("patch", key, send);
-    return send();
+    const object = send();
+    WRITE_CHANNEL.publish({ verb: "patch", key, content: object });
+    return object;
   }
 
   async delete({ ref, uid, resourceVersion }: DeleteRequest): Promise<void> {
@@ -171,6 +176,7 @@ export class SimPort implements ClusterPort {
       });
     await this.#request("delete", key, send);
     send();
+    WRITE_CHANNEL.publish({ verb: "delete", key });
   }
 
   /** Updates each watch that is not lagging, and calls its handler. */

@@ -32,6 +32,7 @@ import { createObject } from "./fake-create.ts";
 import { findFakeKind, findFakeKinds, isSelected } from "./fake-kinds.ts";
 import { mirrorMap } from "./mirror-map.ts";
 import { applyJsonPatch, applyObject, isOutdated } from "./server-side-apply.ts";
+import { WRITE_CHANNEL } from "./write-channel.ts";
 
 /**
  * An in-memory cluster. Each request is recorded as a line (`apply ConfigMap/shop/a`, `dry-run …`,
@@ -163,17 +164,17 @@ export class FakeCluster implements ClusterPort {
     };
     if (!isDryRun) {
       if (isNamespace) this.namespaces.add(ref.id.name);
+      WRITE_CHANNEL.publish({ verb: "apply", key, content: body });
       this.put(object);
     }
     return { object, isCreated: live === undefined };
   }
 
   async create(request: CreateRequest): Promise<JsonObject> {
-    await this.#recordRequest(
-      `create ${withoutElasticGroups(objectKey(request.ref.id))}`,
-      request.mayWrite,
-    );
+    const key = objectKey(request.ref.id);
+    await this.#recordRequest(`create ${withoutElasticGroups(key)}`, request.mayWrite);
     const object = createObject(this, request);
+    WRITE_CHANNEL.publish({ verb: "create", key, content: request.body });
     this.put(object);
     return object;
   }
@@ -200,6 +201,7 @@ export class FakeCluster implements ClusterPort {
       throw new ClusterError("conflict", `${key}: has changed`);
     }
     const object = applyJsonPatch(live, request.patch);
+    WRITE_CHANNEL.publish({ verb: "patch", key, content: object });
     this.put(object);
     return object;
   }
@@ -212,6 +214,7 @@ export class FakeCluster implements ClusterPort {
     if (uidOf(live) !== uid || resourceVersionOf(live) !== resourceVersion) {
       throw new ClusterError("conflict", `${key}: has changed`);
     }
+    WRITE_CHANNEL.publish({ verb: "delete", key });
     this.remove(key);
   }
 

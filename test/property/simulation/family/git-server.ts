@@ -118,8 +118,8 @@ export class SimClone<Commit extends SimCommit> implements SourcePort {
 
   async readCommit(id: string): ReturnType<SourcePort["readCommit"]> {
     const { index } = await this.#fetch(id);
-    const { message = "", author = "" } = this.#server.log.at(-1 - index) ?? {};
-    return { message, author };
+    const { message = "", author = "", parents = [] } = this.#server.log.at(-1 - index) ?? {};
+    return { message, author, parents };
   }
 
   /** This deepens the clone. */
