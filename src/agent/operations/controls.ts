@@ -10,13 +10,14 @@ import {
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus, saysInSync } from "../../core/plan/inventory/stored-status.ts";
+import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import {
-  ACTIONS_MAX,
   describeAction,
   parseActions,
   type StackAction,
 } from "../../core/report/documents/actions.ts";
 import type { ChangedStack } from "../../core/report/documents/named-commit.ts";
+import { trimActions } from "../../core/report/history/approvals.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { APPROVED_STACKS_MAX } from "../reconcile/manual-sync.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
@@ -69,9 +70,10 @@ export async function recordAction(
   { setup, state }: Reconciler,
   action: StackAction,
 ): Promise<void> {
-  await state.request(({ actions }) => ({
-    actions: JSON.stringify([action, ...(parseActions(actions) ?? [])].slice(0, ACTIONS_MAX)),
-  }));
+  await state.request((newest) => {
+    const actions = [action, ...(parseActions(newest.actions) ?? [])];
+    return { actions: JSON.stringify(trimActions(actions, readTreeHistory(newest))) };
+  });
   const { live = {} } = await state.read();
   await setup.userPortsFor(setup.config).agentCluster.recordEvent({
     regarding: { ...state.ref, uid: uidOf(live) },

@@ -46,6 +46,16 @@ export async function previewStack(
   return describePreview(stack, await runPreviewPass(stack), options);
 }
 
+/** The `contentKey` that `previewStack` would plan. It only renders. @throws {ClusterError} */
+export async function readTipContent(stack: Reconciler): Promise<string | undefined> {
+  const { source } = stack;
+  await source.fetch();
+  await stack.restore();
+  source.pins.beginPass(true);
+  await source.activate();
+  return source.contentKey;
+}
+
 /**
  * Like `previewStack`, for stacks that sync together. The prune limit also applies to the sum of a parent and its
  * descendants, so those that prune are planned again once the counts of the others are known.

@@ -20,6 +20,8 @@ export type ResumeCaveat =
 export interface ResumePlan {
   readonly plans: readonly StackStatus[];
   readonly caveats: ReadonlyMap<string, ResumeCaveat>;
+  /** The `contentKey` of each stack that has a plan, by name. */
+  readonly contents: ReadonlyMap<string, string | undefined>;
 }
 
 /**
@@ -30,13 +32,16 @@ export async function planResume(root: Reconciler, signal: AbortSignal): Promise
   const { agentNamespace, config, stacks } = root.setup;
   const plans = new Map<string, StackStatus>();
   const caveats = new Map<string, ResumeCaveat>();
+  const contents = new Map<string, string | undefined>();
   let childCount = 0;
   async function record(stack: Reconciler): Promise<Declarations | undefined> {
     const { name } = stack.setup.config;
     const { caveat, plan } = await planStack(stack, root);
     if (caveat) caveats.set(name, caveat);
-    if (plan) plans.set(name, plan);
-    return plan && stack.source.active?.declarations;
+    if (plan === undefined) return undefined;
+    plans.set(name, plan);
+    contents.set(name, stack.source.contentKey);
+    return stack.source.active?.declarations;
   }
   async function recordChild(child: StackConfig): Promise<Declarations | undefined> {
     childCount += 1;
@@ -60,7 +65,7 @@ export async function planResume(root: Reconciler, signal: AbortSignal): Promise
       parent.environment === undefined && tree.children.has(parent.name) && !tree.byName.has(name);
     caveats.set(name, isRemoved ? "removed" : "unplanned");
   }
-  return { plans: [...plans.values()], caveats };
+  return { plans: [...plans.values()], caveats, contents };
 }
 
 /** A resume ends the root's suspension, or else its rollback. Every other hold stays. */

@@ -10,21 +10,14 @@ import {
   suspendStack,
 } from "../../agent/operations/controls.ts";
 import { requestHotfix, waitForHotfix } from "../../agent/operations/hotfix.ts";
-import { previewStack, withStoredRollback } from "../../agent/operations/preview.ts";
-import { readReach } from "../../agent/operations/reach.ts";
 import { restartWorkload } from "../../agent/operations/restart.ts";
-import { planResume } from "../../agent/operations/resume-plan.ts";
 import { retryHooks } from "../../agent/operations/retry.ts";
 import { requestRollback } from "../../agent/operations/rollback.ts";
-import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
-import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { isApprovedAlone } from "../../core/config/children/holds.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
 import { formatTime, timeText } from "../../core/model/base/time.ts";
@@ -37,10 +30,7 @@ import {
   nameRollout,
   recordedCommit,
 } from "../../core/report/documents/named-commit.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { describeApproval, listApprovedCommits } from "../../core/report/messages/approval.ts";
-import { withoutConfirmationAdvice } from "../../core/report/messages/outcomes.ts";
-import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
+import { describeApproval } from "../../core/report/messages/approval.ts";
 import type {
   ActionRequest,
   ActionResult,
@@ -51,34 +41,21 @@ import type {
 import { isEndTime } from "../arguments/validation.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { Invocation } from "../invocation/invocation.ts";
-import { listPlans } from "../status/plan.ts";
-import { describePlan, type PlanParts, warningLine } from "../status/plan-parts.ts";
-import { listResumePlan } from "../status/resume-plan.ts";
+import { describePlan, warningLine } from "../status/plan-parts.ts";
 import { PLAIN } from "../terminal/palette.ts";
 import { actAsCommand } from "./page-commands.ts";
-import { type ActionStacks, findActionStacks } from "./page-stacks.ts";
+import { ifConfirmationIsSeen, ifPlanIsSeen, ifResumeIsSeen, ifSyncIsSeen } from "./page-forms.ts";
+import { readContents, readPlansWithDiffs } from "./page-plans.ts";
+import { type ActionRun, checkReach, done, LIMITS, refuse } from "./page-run.ts";
+import { findActionStacks } from "./page-stacks.ts";
 import { prepareRollback } from "./rollback/command.ts";
 import { listPreview } from "./rollback/output.ts";
 import { describeRisks } from "./rollback/risks.ts";
 import { renderSuspension, resume, suspensionOf } from "./suspend.ts";
 
-const LIMITS = {
-  concurrency: 2,
-  queued: 20,
-  timeoutMs: 45_000,
-  resumePlanMs: 20_000,
-  plannedChildren: 20,
-} as const;
-
-interface ActionRun {
-  /** Opened like a command's, so that the running stack sees only writes to its state. */
-  readonly stack: Reconciler;
-  readonly request: ActionRequest;
-  readonly mayReach: ReachCheck;
-  readonly replica: Replica;
-  readonly stacks: ActionStacks;
-  readonly config: AgentConfig;
-  readonly context: CommandContext;
+interface Outcome extends ActionResult {
+  /** Set if there was nothing to do, which is not recorded. */
+  readonly isIdle?: boolean;
 }
 
 /** Runs the page's actions with the code of the commands. It does not wait for a rollout. */
@@ -98,12 +75,12 @@ export async function openStackActions(
       ...run,
       options,
       checkReach: checkReach.bind(undefined, run),
-      readPlans: readPlans.bind(undefined, run),
+      readPlans: readPlansWithDiffs.bind(undefined, run),
       suspend: suspendAsUser.bind(undefined, run),
     };
-    const result =
+    const { isIdle, ...result }: Outcome =
       (asCommand && (await actAsCommand(asCommand))) ?? (await ACTIONS[request.verb](run));
-    if (result.outcome === "done") {
+    if (result.outcome === "done" && !isIdle) {
       const { verb, user, reason, object, end } = request;
       const fields = { stack: request.stack, verb, user, reason };
       context.log.info("a user acted on the status page", fields);
@@ -133,7 +110,7 @@ export async function openStackActions(
   };
 }
 
-const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>>> = {
+const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<Outcome>>> = {
   async suspend(run) {
     const { request, context } = run;
     if (request.until !== undefined && !isEndTime(request.until)) {
@@ -166,7 +143,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
     const denial = await checkReach(run, (suspension ? rollback?.to : undefined) ?? "tip");
     if (denial !== undefined) return denial;
     if (suspension !== undefined) {
-      const plan = { parts: [[`ends the suspension (${suspension.reason})`]], content: suspension };
+      const plan = { parts: [[`ends the suspension (${suspension.reason})`]], subject: suspension };
       return request.isPreview || request.plan !== undefined
         ? ifResumeIsSeen(run, plan, act)
         : act();
@@ -183,7 +160,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       [`ends the rollback to ${to}, and deploys the change of ${from} again`],
       ...(cause === undefined ? [] : [warningLine(`it failed: ${cause}`)]),
     ];
-    return ifResumeIsSeen(run, { parts, content: [rollback.since, rollback.to] }, act);
+    return ifResumeIsSeen(run, { parts, subject: [rollback.since, rollback.to] }, act);
   },
 
   async hotfix({ stack, request, context: { signal } }) {
@@ -237,14 +214,14 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       number,
       commit,
     ]);
-    const content = [
-      rollouts,
-      choice.rollback.allowsDowngrade,
-      preview.plan?.tip,
-      preview.children?.map(({ name, versions }) => [name, versions]),
-      changesOf(preview.plan),
-    ];
-    const result = await ifPlanIsSeen(run, { parts, content }, async () => {
+    const names = [request.stack, ...(preview.children ?? []).map(({ name }) => name)];
+    const form = {
+      subject: [rollouts, choice.rollback.allowsDowngrade],
+      // A rollback also works while Git is down.
+      contents: preview.plan?.tip ? await readContents(run, names) : undefined,
+      list: async () => parts,
+    };
+    const result = await ifPlanIsSeen(run, form, async () => {
       await requestRollback(stack, prepared.value.request, choice.rollback);
       return done(`${request.stack}: rolling back to ${nameRollout(choice.target)}`);
     });
@@ -260,7 +237,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       return refuse(`the stack is ${rollback ? "rolled back" : "suspended"}; resume it first`);
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
-    return withPlan(run, async (plan, contents) => {
+    return ifSyncIsSeen(run, async (plan, contents) => {
       const approval = await requestSync(stack, plan.tip, { contents, prune: request.prune });
       if (approval.refusal !== undefined) return refuse(approval.refusal);
       await releaseUpgradeHold(stack);
@@ -272,16 +249,14 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
   async confirm(run) {
     const { stack, request } = run;
     const status = await stack.state.readStatus();
-    const { kind, commit } = (status && findConfirmation(status)) ?? {};
-    if (commit === undefined) return refuse("nothing waits for a confirmation");
-    const question = `confirms the ${kind} at ${shortCommit(commit)}`;
-    return withPlan(
-      run,
-      async () =>
-        (await (kind === "prune" ? confirmPrune : confirmReset)(stack, commit))
-          ? done(`${request.stack}: confirmed the ${kind} at ${shortCommit(commit)}`)
-          : refuse(`${shortCommit(commit)} is no longer the newest commit`),
-      question,
+    const { kind } = (status && findConfirmation(status)) ?? {};
+    if (status === undefined || kind === undefined) {
+      return refuse("nothing waits for a confirmation");
+    }
+    return ifConfirmationIsSeen(run, { kind, status }, async (commit) =>
+      (await (kind === "prune" ? confirmPrune : confirmReset)(stack, commit))
+        ? done(`${request.stack}: confirmed the ${kind} at ${shortCommit(commit)}`)
+        : refuse(`${shortCommit(commit)} is no longer the newest commit`),
     );
   },
 
@@ -300,8 +275,9 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<ActionResult>
       const cause = stack.errors.list()[0]?.message ?? "the repository did not answer in time";
       return refuse(`${config.name}: cannot fetch: ${cause}`);
     }
-    const found = known.includes(commit) ? "no new commit; the newest is" : "found the new commit";
-    return { ...done(`${config.name}: ${found} ${shortCommit(commit)}`), commit };
+    const isIdle = known.includes(commit);
+    const found = isIdle ? "no new commit; the newest is" : "found the new commit";
+    return { ...done(`${config.name}: ${found} ${shortCommit(commit)}`), commit, isIdle };
   },
 
   restart: async ({ stack, request }) =>
@@ -324,44 +300,6 @@ function commandOf(request: ActionRequest) {
     reason: describeActor(request),
     timeoutMs,
   } as const;
-}
-
-function done(message: string): ActionResult {
-  return { outcome: "done", message: message.trimEnd() };
-}
-
-function refuse(message: string): ActionResult {
-  return { outcome: "refused", message };
-}
-
-/**
- * Checks the user's right on the stacks that a commit would create or move. It must come before any plan is shown.
- * @returns `undefined` if the action may go on.
- */
-async function checkReach(
-  { stack, request, mayReach, replica, stacks, context }: ActionRun,
-  target: string,
-): Promise<ActionResult | undefined> {
-  const { agentNamespace, config, ports } = stack.setup;
-  if (!declaresChildren(config) || (await mayReach([{ namespace: "", name: "" }]))) {
-    return undefined;
-  }
-  const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
-  const reach = await withDeadline(ports.clock, limit, async (signal) => {
-    if (target === "tip") await stack.source.fetch();
-    const commit = target === "tip" ? stack.source.tip : target;
-    return readReach({ stack, running: replica.running, family: stacks.family, commit, signal });
-  });
-  if (reach === undefined) {
-    return refuse(
-      `the child stacks of that commit cannot be read; try again, or ask someone with the verb ${request.verb} in the whole cluster`,
-    );
-  }
-  const scopes = reach.map((each) => ({
-    name: each.name,
-    namespace: accessNamespaceOf(each, agentNamespace),
-  }));
-  return (await mayReach(scopes)) ? undefined : { outcome: "denied", message: "" };
 }
 
 /**
@@ -394,151 +332,4 @@ async function checkResume(run: ActionRun): Promise<ActionResult | undefined> {
   await using stack = stacks.open(request.stack);
   const rollback = parseRollback((await stack.state.read()).content.rollback);
   return await checkReach({ ...run, stack, stacks, request, mayReach }, rollback?.to ?? "tip");
-}
-
-/** Plans the newest commit. There may be thousands of descendants, so their plans are the agent's. */
-async function readPlans(
-  run: ActionRun,
-): Promise<ActionResult | { readonly plans: readonly [StackStatus, ...StackStatus[]] }> {
-  const { stack, replica, context } = run;
-  const { config, ports, stacks } = stack.setup;
-  run.replica.requestFetch(run.stack.setup.config);
-  stack.state.previewsPrune = run.request.prune === true;
-  const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
-  const plan = await withDeadline(ports.clock, limit, async () =>
-    previewStack(stack, { hasDiffs: true }),
-  );
-  if (plan === undefined) return refuse("planning took too long");
-  const denial = await checkReach(run, plan.tip);
-  if (denial !== undefined) return denial;
-  // The sync of a manual Application deploys nothing below it, and removes children only with `prune`.
-  const isAlone = run.request.verb === "sync" && isApprovedAlone(config);
-  const descendants = stacks.current.all
-    .filter(({ parent }) => parent?.lineage.includes(config.name))
-    .filter(({ parent }) => !isAlone || (parent?.isRemoved === true && run.request.prune === true))
-    .map(({ name }) => replica.view.statusOf(name));
-  const isBehind =
-    descendants.length > 0 &&
-    (replica.view.statusOf(config.name)?.tip !== plan.tip ||
-      descendants.some((each) => each?.reconciling ?? (!each || isStarting(each))));
-  if (isBehind) {
-    return refuse(`the agent is still planning ${shortCommit(plan.tip)}; try again in a moment`);
-  }
-  const pending = descendants.flatMap((each) => (each?.inSync === false ? each : []));
-  const withDiffs = await withDeadline(ports.clock, limit, async () => addDiffs(pending, run));
-  // The page begins with that warning instead.
-  const lints = plan.lints.filter(({ where }) => run.request.command ?? where !== "approval");
-  return { plans: [withStoredRollback({ ...plan, lints }, stack), ...(withDiffs ?? pending)] };
-}
-
-function isStarting({ problems, refusals, tip }: StackStatus): boolean {
-  return tip === "" && problems.length + refusals.length === 0;
-}
-
-/** A stored status has no diffs, so a standby plans the first descendants to show them. */
-async function addDiffs(
-  statuses: readonly StackStatus[],
-  { replica, stacks }: ActionRun,
-): Promise<readonly StackStatus[]> {
-  return pLimit(LIMITS.concurrency).map(statuses, async (status, index) => {
-    if (replica.running.get(status.name) || index >= LIMITS.plannedChildren) return status;
-    const stack = stacks.open(status.name);
-    const plan = await previewStack(stack, { hasDiffs: true }).finally(() => void stack.close());
-    const diffs = new Map(plan.objects.map(({ id, diff }) => [id, diff]));
-    const objects = status.objects.map((each) => {
-      const diff = diffs.get(each.id);
-      return diff === undefined ? each : { ...each, diff };
-    });
-    return { ...status, objects };
-  });
-}
-
-async function withPlan(
-  run: ActionRun,
-  act: (plan: StackStatus, contents: readonly string[]) => Promise<ActionResult>,
-  heading = "",
-): Promise<ActionResult> {
-  const { stack, replica, context } = run;
-  const result = await readPlans(run);
-  if (!("plans" in result)) return result;
-  const { plans } = result;
-  const [plan, ...descendants] = plans;
-  const view = { nowMs: context.now(), isForAction: true };
-  const stacks = run.request.verb === "confirm" ? plans.map(withoutConfirmationAdvice) : plans;
-  const parts = [...(heading === "" ? [] : [[heading]]), ...listPlans({ stacks }, view)];
-  if (plan.revision === "" || plan.problems.length > 0) {
-    return { outcome: "refused", ...describePlan(parts) };
-  }
-  const contents = plans.flatMap(
-    (each) =>
-      (each === plan ? stack : replica.running.get(each.name))?.source.contentKey ??
-      each.approval?.content ??
-      [],
-  );
-  // Only what is stored may count for a descendant, because the next request may reach another replica.
-  const changes = descendants.map(({ approval, name, orphans }) => [
-    name,
-    approval?.content,
-    orphans.map(({ id }) => id),
-  ]);
-  // An automatic stack may apply the commit between the two requests.
-  const isAutomatic = run.request.verb === "sync" && !stack.state.needsApproval;
-  const content = isAutomatic ? contents[0] : [heading, contents[0], changesOf(plan), changes];
-  const isApproval = run.request.verb === "sync" && !isAutomatic;
-  const { rollouts } = stack.state;
-  const undone = warnOfUndoneRollout(rollouts);
-  const commits = listApprovedCommits(plans, rollouts[0]).map((line) => [line]);
-  const lead = isApproval ? [...(undone === "" ? [] : [warningLine(undone)]), ...commits] : [];
-  return ifPlanIsSeen(run, { parts: [...lead, ...parts], content }, async () =>
-    act(plan, contents),
-  );
-}
-
-/** Adds the steps, and ties the request to their commit. A stack that cannot be planned can still be resumed. */
-async function ifResumeIsSeen(
-  run: ActionRun,
-  { parts, content }: { readonly parts: PlanParts; readonly content: unknown },
-  act: () => Promise<ActionResult>,
-): Promise<ActionResult> {
-  const { stack, request, context } = run;
-  if (request.showsSteps !== true) return ifPlanIsSeen(run, { parts, content }, act);
-  const { clock } = stack.setup.ports;
-  const limit = { timeoutMs: LIMITS.resumePlanMs, signal: context.signal };
-  await withDeadline(clock, limit, async () => stack.source.fetch());
-  const result = await ifPlanIsSeen(run, { parts, content: [content, stack.source.tip] }, act);
-  if (result.outcome === "done") return result;
-  const plan = await withDeadline(clock, limit, async (signal) =>
-    planResume(stack, signal).catch(tolerate(ClusterError)),
-  );
-  const steps =
-    plan === undefined || (await checkReach(run, stack.source.tip)) !== undefined
-      ? [warningLine("the steps cannot be shown; to see them, run lockstep plan")]
-      : listResumePlan(plan, context.now());
-  return { ...result, ...describePlan([...parts, ...steps]) };
-}
-
-/** Acts only if the request has the digest of this plan's content. */
-async function ifPlanIsSeen(
-  { request, context }: ActionRun,
-  { parts, content }: { readonly parts: PlanParts; readonly content: unknown },
-  act: () => Promise<ActionResult>,
-): Promise<ActionResult> {
-  const plan = context.sha256(
-    JSON.stringify([request.stack, request.verb, content, ...(request.prune ? ["prune"] : [])]),
-  );
-  if (request.plan === plan) return act();
-  return {
-    outcome: request.plan === undefined ? "planned" : "plan-changed",
-    plan,
-    ...describePlan(parts),
-  };
-}
-
-/** What a plan would write, without the commits, times and phases that change by themselves. */
-function changesOf(plan: StackStatus | undefined): unknown {
-  if (plan === undefined) return undefined;
-  const changes = plan.objects.flatMap(({ id, diff }) =>
-    diff === undefined ? [] : [[id, diff.fields]],
-  );
-  return [plan.name, changes, plan.orphans.map(({ id }) => id)];
 }

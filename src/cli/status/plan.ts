@@ -97,6 +97,16 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
   );
 }
 
+/** Otherwise a parent's "nothing to do" would head the steps of its children. */
+export function hasSomethingToShow(plan: StackStatus): boolean {
+  const { closedWindow, cycles, objects, orphans, problems, refusals } = plan;
+  return (
+    closedWindow !== undefined ||
+    [cycles, orphans, problems, refusals].some(({ length }) => length > 0) ||
+    objects.some(({ action, releases }) => action !== "keep" || releases !== undefined)
+  );
+}
+
 /** A longer plan may not fit on a screen, so its counts are also printed at the top. */
 const SHORT_PLAN_LINES_MAX = 40;
 
@@ -186,7 +196,8 @@ function headlineOf(stack: StackStatus): string {
 
 /** The condition to add to the headline if the next sync would not execute the plan. */
 function headlineCondition(stack: StackStatus): string {
-  if (stack.suspended !== undefined) return ", if it were not suspended";
+  // A `manual` suspension ends with the sync itself.
+  if (stack.suspended && stack.suspended.manual !== true) return ", if it were not suspended";
   if (stack.rolledBackTo !== undefined) return ", once it is no longer rolled back";
   const isInObserveMode = stack.objects.length > 0 && stack.objects.every(isObservedByStackMode);
   return isInObserveMode ? " in enforce mode; mode: observe applies none of it" : "";

@@ -1,7 +1,6 @@
 import type { ResumeCaveat, ResumePlan } from "../../agent/operations/resume-plan.ts";
 import { listText } from "../../core/model/base/text.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { listPlans } from "./plan.ts";
+import { hasSomethingToShow, listPlans } from "./plan.ts";
 import { type PlanParts, warningLine } from "./plan-parts.ts";
 
 const NAMES_MAX = 10;
@@ -26,14 +25,4 @@ export function listResumePlan({ caveats, plans }: ResumePlan, nowMs: number): P
   const changing = plans.filter(hasSomethingToShow);
   const stacks = changing.length + caveats.size === 0 ? plans.slice(0, 1) : changing;
   return [...lines, ...listPlans({ stacks }, { nowMs, isForAction: true })];
-}
-
-/** Otherwise a parent's "nothing to do" would head the steps of its children. */
-function hasSomethingToShow(plan: StackStatus): boolean {
-  const { closedWindow, cycles, objects, orphans, problems, refusals } = plan;
-  return (
-    closedWindow !== undefined ||
-    [cycles, orphans, problems, refusals].some(({ length }) => length > 0) ||
-    objects.some(({ action, releases }) => action !== "keep" || releases !== undefined)
-  );
 }

@@ -56,7 +56,7 @@ export function guardWithLogin(logins: Logins, checkMs: number): RouteGuard {
     }
     if (route.needs === "nothing") return route.handle(stranger);
     const identity = await logins.identify(request);
-    if (identity === undefined) return askForLogin(stranger, logins);
+    if (identity === undefined) return askForLogin(route, stranger, logins);
     const visitor = logins.viewOf(identity);
     const visit = { ...stranger, visitor };
     const stack = route.stackOf?.(visit) ?? visit.params["stack"];
@@ -152,11 +152,15 @@ export function denyRight(visit: Visit, right: Right): WebResponse {
   return errorReply(visit, 403, message);
 }
 
-function askForLogin(visit: Visit, logins: Logins): WebResponse {
+function askForLogin({ formOf }: RouteEntry, visit: Visit, logins: Logins): WebResponse {
   const { method, path, query } = visit.request;
   const next = method === "GET" ? `${path}?${query.toString()}`.replace(/\?$/, "") : "/";
   const advice = "Send a valid Kubernetes token as a bearer token, or log in at /login.";
-  const reply = wantsHtml(visit) ? showLogin(visit, logins, next) : errorReply(visit, 401, advice);
+  const problem =
+    formOf && "Nothing was done, because you are logged out. Log in to return to the form.";
+  const reply = wantsHtml(visit)
+    ? showLogin(visit, logins, formOf?.(visit) ?? next, problem)
+    : errorReply(visit, 401, advice);
   return { ...reply, headers: { "WWW-Authenticate": 'Bearer realm="lockstep"' } };
 }
 

@@ -75,9 +75,10 @@ async function finishFlow(
   return redirect(localPath(Buffer.from(next, "base64url").toString()), cookie);
 }
 
-/** Keeps a login from ending at another site. */
-function localPath(path: string | null): string {
-  return path !== null && /^\/(?![/\\])[!-~]{0,2000}$/.test(path) ? path : "/";
+/** Keeps a login from ending at another site. A cookie carries the path, so a long query is dropped. */
+function localPath(address: string | null): string {
+  const candidates = [address ?? "", address?.split("?")[0] ?? ""];
+  return candidates.find((each) => /^\/(?![/\\])[!-~]{0,2000}$/.test(each)) ?? "/";
 }
 
 /** The login page, with status 401. @param next The path to open afterwards. */

@@ -181,11 +181,14 @@ function submitLabelOf(
   { end, prune }: FormValues,
   stack: PageStack | undefined,
 ): string | undefined {
-  if (verb === "confirm" && stack && findConfirmation(stack.status)?.kind === "prune") {
-    return "Delete the objects";
-  }
+  if (verb === "confirm" && stack && deletesObjects(stack)) return "Delete the objects";
   if (prune === true) return "Approve and prune";
   return verb === "hotfix" && end === true ? "End the hot-fix" : SUBMIT_LABELS[verb];
+}
+
+function deletesObjects({ status }: PageStack): boolean {
+  const isAsked = status.orphans.some(({ confirm }) => confirm !== undefined);
+  return isAsked && findConfirmation(status)?.kind === "prune";
 }
 
 function renderWayBack(stack: string, commit: string | undefined): PageNode {

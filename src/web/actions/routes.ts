@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { ACTION_VERBS, type Action } from "../../core/config/access/verbs.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { parseJson } from "../../core/model/object/json.ts";
@@ -66,24 +67,30 @@ export function listActionRoutes(act: StackActions): readonly RouteEntry[] {
       path: `/stacks/:stack/${verb}`,
       needs: onStack("get", verb),
       async handle(visit) {
-        const { allowDowngrade, to, object, end, prune } = Object.fromEntries(visit.query);
-        const body = {
-          ...(to && { to }),
-          ...(prune && { prune }),
-          ...(allowDowngrade && { allowDowngrade }),
-        };
-        if ("plan" in BODIES[verb].shape) return perform(visit, verb, body, act);
+        const entries = Object.fromEntries(selectEntries(visit.query, verb));
+        if ("plan" in BODIES[verb].shape) return perform(visit, verb, entries, act);
         const denied = verb === "hotfix" ? await findDeniedObjects(visit) : [];
-        return showActionForm(visit, verb, { object, end: end === "true", denied });
+        return showActionForm(visit, verb, { ...entries, end: entries["end"] === "true", denied });
       },
     },
     {
       method: "POST",
       path: `/api/stacks/:stack/${verb}`,
       needs: verb === "suspend" || verb === "resume" ? onStack(verb) : onStack(verb, "get"),
+      formOf({ params: { stack = "" }, request }) {
+        const query = new URLSearchParams(selectEntries(new URLSearchParams(request.body), verb));
+        return `${stackPath(stack)}/${verb}?${query.toString()}`;
+      },
       handle: async (visit) => perform(visit, verb, parseBody(visit), act),
     },
   ]);
+}
+
+/** The entries with which an address fills in a form. With `plan`, opening that address would act. */
+function selectEntries(query: URLSearchParams, verb: Action): [string, string][] {
+  return [...query].filter(
+    ([name, value]) => value !== "" && name !== "plan" && Object.hasOwn(BODIES[verb].shape, name),
+  );
 }
 
 /** The objects that the visitor may not get. Each costs a review, so those of a large stack are all offered. */

@@ -59,6 +59,8 @@ export interface RouteEntry {
   readonly hasButtons?: true;
   /** The stack that a request is about, if the path has no `:stack`. */
   readonly stackOf?: (route: RouteArguments) => string | undefined;
+  /** For a form's POST: the address of that form with its entries, to which a login returns. */
+  readonly formOf?: (visit: Visit) => string;
   readonly handle: (visit: Visit) => Reply | Promise<Reply>;
 }
 

@@ -27,7 +27,7 @@ interface Following {
   readonly isShown: (status: StackStatus, request: SentRequest) => boolean;
 }
 
-/** The other actions are over when they answer, and have a page with their result. */
+/** A reload of a form's answer would send the form again, so only `fetch` has a page with its result. */
 const FOLLOWED: ReadonlyMap<string, Following> = new Map<Action, Following>([
   [
     "rollback",
@@ -57,6 +57,8 @@ const FOLLOWED: ReadonlyMap<string, Following> = new Map<Action, Following>([
       isShown: isRecorded,
     },
   ],
+  ["restart", { title: "Restart requested", isShown: isRecorded }],
+  ["hotfix", { title: "Hot-fix request sent", isShown: isRecorded }],
   [
     "retry",
     { title: "Retry requested", isShown: (status) => listFailedHooks(status).length === 0 },
@@ -116,7 +118,7 @@ export function findStage(
   // The status shows a rollback or a suspension only while it lasts.
   if (verb !== "rollback" && verb !== "suspend" && hasMovedOn(stack, request)) return "over";
   const isDone = verb === "rollback" ? isRolledBack(status) : status.inSync;
-  return isDone || verb === "suspend" ? "done" : "running";
+  return isDone || verb === "suspend" || verb === "hotfix" ? "done" : "running";
 }
 
 /** Whether the agent has seen the request, and no other action or commit has followed it. */

@@ -1,11 +1,13 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { describeActor } from "../../core/report/documents/actions.ts";
 import { changeOf } from "../../core/report/documents/named-commit.ts";
 import {
   HELD_STACK_PREFIX,
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
+import { findApproval } from "../../core/report/history/approvals.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
 import {
@@ -150,12 +152,14 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   // is omitted there. `found` means that the stack was already in sync when the history began.
   const showsCommitDetails = trigger === "commit" || trigger === "found";
   const pullRequest = showsCommitDetails ? pullRequestNumberOf(record) : undefined;
+  const approval = findApproval(stack.status.actions ?? [], record);
   return entryDetails(
     html.span({ class: "tag" }, capitalize(describeOutcome(record))),
     html.span(ago(start)),
     // A reason from the page already names the user.
     author !== "" && !reason?.startsWith(`by ${author}`) && html.span(`by ${author}`),
     reason !== undefined && html.span(reason),
+    approval && html.span(`approved ${describeActor(approval)}`),
     duration !== "" && html.span(`took ${duration}`),
     comparison &&
       link(

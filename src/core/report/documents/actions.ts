@@ -2,7 +2,7 @@ import { z } from "zod";
 import { shortCommit } from "../../model/base/text.ts";
 import { parseJson } from "../../model/object/json.ts";
 
-/** How many actions a stack remembers. */
+/** How many actions a stack remembers, besides the approvals of its rollouts. */
 export const ACTIONS_MAX = 10;
 
 /** What users asked for on the page or through its API, newest first. */

@@ -1,5 +1,5 @@
 import { shortCommit } from "../../model/base/text.ts";
-import { describeAction, describeActor } from "../documents/actions.ts";
+import { ACTIONS_MAX, describeAction, describeActor } from "../documents/actions.ts";
 import type { HotfixStatus } from "../documents/incident-status.ts";
 import { nameChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
@@ -64,7 +64,7 @@ export function findActionChanges(
 ): readonly Change[] {
   const seenIndex = actions.findIndex(({ at }) => at === seenAt);
   return actions
-    .slice(0, seenIndex === -1 ? undefined : seenIndex)
+    .slice(0, seenIndex === -1 ? ACTIONS_MAX : seenIndex)
     .filter(({ end, verb }) => end === true || ANNOUNCED_VERBS.includes(verb))
     .map(
       (each): Change => ({

@@ -80,3 +80,12 @@ test.each([
   const suspended = { reason: "", since: "", until: "", ...cause };
   expect(explainOrphan(orphan("a", "prune", ""), { suspended })).toContain(expected);
 });
+
+test.each([
+  [{ manual: true }, "approved"],
+  [{}, "resumed"],
+])("a prune in a stack that is suspended with %j is not called done", (suspended, when) => {
+  expect(explainOrphan(orphan("a", "prune", ""), { suspended })).toBe(
+    `no longer in Git, to be deleted once the stack is ${when}`,
+  );
+});

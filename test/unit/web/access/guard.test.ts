@@ -3,6 +3,7 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { guardWithLogin, guardWithoutLogin } from "../../../../src/web/access/guard.ts";
+import { listActionRoutes } from "../../../../src/web/actions/routes.ts";
 import { onStack } from "../../../../src/web/http/route-table.ts";
 
 const STREAM = { needs: onStack("get"), handle: () => ({ status: 200, open() {} }) };
@@ -51,6 +52,19 @@ test("the visitor of an open route has no right", async () => {
 test("basic authentication, which a browser adds by itself, does not excuse another origin", async () => {
   const visit = visitOf({ authorization: "Basic YTpi", origin: "https://other.example" }, "POST");
   expect((await setUp().guard(STREAM, visit)).status).toBe(403);
+});
+
+test("a form that is sent after a logout returns after the login, with its entries", async () => {
+  const options = { config: { audiences: [] }, view: { read: () => ({ cluster: "demo" }) } };
+  const guard = guardWithLogin({ options, identify: async () => undefined }, 60_000);
+  const route = listActionRoutes(undefined).find(
+    ({ path }) => path === "/api/stacks/:stack/rollback",
+  );
+  const visit = visitOf({ accept: "text/html" }, "POST");
+  const request = { ...visit.request, body: "plan=old&to=1a2b3c4&reason=it+crashes" };
+  const { body } = await guard(route, { ...visit, request, nowMs: 0 });
+  expect(body).toContain("Nothing was done");
+  expect(body).toContain('value="/stacks/cart/rollback?to=1a2b3c4&amp;reason=it+crashes"');
 });
 
 test("the text of an error is not shown", async () => {

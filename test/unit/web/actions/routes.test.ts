@@ -40,13 +40,46 @@ test("Fetch now says what it found", async () => {
   expect(await read(fetch)).toMatch(new RegExp(`Found the new commit.*/commits/${commit}`, "s"));
 });
 
-test("a restart is of a workload that the user has chosen, and is confirmed", async () => {
+test("a restart is of a workload that the user has chosen", async () => {
   const { read } = await openPage();
   const open = await read("GET /stacks/web/restart");
   expect(open).toMatch(/<select[^>]* required[^>]*><option value(="")?>.*Restart the workload/s);
   expect(await read(`GET /stacks/web/object?id=${DB}`)).toContain(`/restart?object=${DB}`);
   expect(await read(`GET /stacks/web/restart?object=${DB}`)).toMatch(/shop\/db" selected/);
-  expect(await read("POST /api/stacks/web/restart", `object=${DB}`)).toMatch(/Done\..*shop\/db/s);
+});
+
+test.each([
+  ["restart", `object=${DB}`, "Restart requested"],
+  ["hotfix", "object=ConfigMap/shop/web", "Hot-fix request sent. It is complete."],
+])("the answer to a %s leads to a page that can be reloaded", async (verb, form, text) => {
+  const { agent, send } = await openPage();
+  const { headers, status } = await send(`POST /api/stacks/web/${verb}`, form);
+  expect(status).toBe(303);
+  await agent.wait(2_000);
+  const { pathname, searchParams } = new URL(headers.Location, "http://localhost");
+  const page = renderPage(agent.manager.view.read(), parseRoute(pathname, searchParams));
+  expect(pageLines(page).join("\n")).toContain(text);
+});
+
+test("an approval stays with its rollout, however many actions follow", async () => {
+  const { agent, read, send } = await openPage(FAMILY, { apply: { manual: true } });
+  const form = await read("GET /stacks/web/sync");
+  await send("POST /api/stacks/web/sync", `${fieldsOf(form)}&reason=launch`);
+  await agent.wait();
+  for (let count = 0; count < 11; count += 1) await send("POST /api/stacks/web/suspend", "");
+  expect(agent.manager.view.statusOf("web").actions).toHaveLength(11);
+  const route = parseRoute("/stacks/web", new URLSearchParams("tab=history"));
+  const lines = pageLines(renderPage(agent.manager.view.read(), route));
+  expect(lines.join("\n")).toMatch(/approved by ada: launch/i);
+});
+
+test("the address of a form fills in its entries, but never sends it", async () => {
+  const { agent, read } = await openPage();
+  expect(await read("GET /stacks/web/suspend?reason=audit&until=2h")).toMatch(/"2h".*"audit"/s);
+  await agent.deploy(UPGRADE);
+  const plan = fieldsOf(await read("GET /stacks/web/rollback"));
+  expect(await read(`GET /stacks/web/rollback?reason=bad&${plan}`)).toContain('value="bad"');
+  expect(stateText(agent.cluster, "web", "rollback")).toBe("");
 });
 
 test("an object that is no workload has only a hot-fix", async () => {
@@ -357,6 +390,6 @@ test.each([
   await agent.wait();
   expect(agent.stackOf("web").status.orphans).toEqual([]);
   expect(agent.stackOf("mail").status.orphans).toHaveLength(held);
-  expect(form).toMatch(/prune limit exceeded.*shop\/web11/s);
+  expect(form).toMatch(/Delete.*shop\/web11.*prune limit exceeded.*>Delete the objects/s);
   expect(form).not.toMatch(/objects of|trailer|--confirm-prune/);
 });
