@@ -9,6 +9,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
+import { listAwaitedStacks } from "../../core/report/verdict/triage.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Liveness } from "../state/liveness.ts";
@@ -107,4 +108,29 @@ export async function withAncestorStatuses(
     byName.set(status.name, parent ? withParentStatus(status, parent, sharesCommit) : status);
   }
   return statuses.map((each) => byName.get(each.name) ?? each);
+}
+
+const AWAITED_STACKS_MAX = 20;
+
+/** The statuses of the other stacks that these wait for, directly or indirectly. One that cannot be read ends its chain. */
+export async function readAwaitedStatuses(
+  setup: StackSetup,
+  statuses: readonly StackStatus[],
+  maySee: (name: string) => boolean,
+): Promise<readonly StackStatus[]> {
+  const known = new Set(statuses.map(({ name }) => name));
+  const awaited: StackStatus[] = [];
+  let latest = statuses;
+  while (latest.length > 0) {
+    const names = [...new Set(latest.flatMap(listAwaitedStacks)).difference(known)]
+      .filter(maySee)
+      .slice(0, AWAITED_STACKS_MAX - awaited.length);
+    for (const name of names) known.add(name);
+    const stored = await Promise.all(
+      names.map(async (name) => readStoredStatus(setup, name).catch(tolerate(ClusterError))),
+    );
+    latest = stored.flatMap((each) => each?.status ?? []);
+    awaited.push(...latest);
+  }
+  return awaited;
 }

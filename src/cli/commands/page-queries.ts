@@ -207,7 +207,7 @@ function openBeside(setup: StackSetup, config: StackConfig, readsGit = false): R
 const QUERIES: {
   [Name in StackQueryName]: (run: QueryRun) => Promise<Parsed<QueryAnswers[Name]>>;
 } = {
-  async status({ invocation, parameters, setupOf }) {
+  async status({ invocation, parameters, setupOf, visible }) {
     const { command, context, loaded, topmost } = invocation;
     if (parameters.stored) {
       const stacks = await readDescendantStatuses(setupOf().config, invocation);
@@ -216,7 +216,7 @@ const QUERIES: {
     const hasChildren = topmost.loaded.stacks.length < loaded.stacks.length;
     const childStates = hasChildren ? await listChildStates(loaded.config, context) : undefined;
     const withStates = new Invocation(command, { ...loaded, childStates }, context);
-    return { ok: true, value: await readStatusReport(withStates) };
+    return { ok: true, value: await readStatusReport(withStates, (name) => visible.has(name)) };
   },
 
   async history({ invocation, parameters: { limit }, replica }) {

@@ -1,4 +1,5 @@
 import {
+  readAwaitedStatuses,
   readChildStatuses,
   readStatusWithLiveness,
   withAncestorStatuses,
@@ -13,6 +14,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { DETAILED_STACKS_MAX } from "../../core/report/messages/overview.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { OpenedStack } from "../context/command-context.ts";
 import type { CommandRun, Invocation, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
@@ -33,6 +35,8 @@ export async function statusBeforeFirstSync(stack: Reconciler): Promise<StackSta
 
 export interface StatusReport {
   readonly stacks: readonly StackStatus[];
+  /** Stacks that are not selected, but may be the cause of a wait. */
+  readonly awaited?: readonly StackStatus[] | undefined;
   /** The stacks whose mode is `off`. */
   readonly offNames: readonly string[];
 }
@@ -43,23 +47,34 @@ export async function showStatus(invocation: InvocationOf<"status">): Promise<nu
 }
 
 /** @throws {ClusterError} */
-export async function readStatusReport(invocation: Invocation): Promise<StatusReport> {
+export async function readStatusReport(
+  invocation: Invocation,
+  maySee: (name: string) => boolean = () => true,
+): Promise<StatusReport> {
   const offNames = invocation.loaded.stacks.flatMap(({ mode, name }) =>
     mode === "off" ? name : [],
   );
-  return { stacks: await readStatuses(invocation), offNames };
+  return invocation.topmost.withAllStacks(async (opened) => {
+    const stacks = await readOpenedStatuses(opened, invocation);
+    const setup = opened[0]?.stack.setup;
+    return {
+      stacks,
+      offNames,
+      awaited: setup && (await readAwaitedStatuses(setup, stacks, maySee)),
+    };
+  });
 }
 
 /** @returns the exit code. */
 export function printStatuses(
-  { stacks, offNames }: StatusReport,
+  { stacks, awaited, offNames }: StatusReport,
   { command, context }: CommandRun<"status">,
 ): number {
   // `watch` (whether an agent keeps the status current) is set only if an agent has stored a
   // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
   showDocument(command, { stacks }, context, (document, view) => {
-    const text = renderStatusOrOverview(document, view, command.stack);
+    const text = renderStatusOrOverview(document, view, command.stack, awaited);
     return text + hint + suggestExplain(stacks, command.stack);
   });
   // A stack that is off stores no status once it is released, which must not fail the others.
@@ -90,9 +105,15 @@ function needsAttention(code: string): boolean {
 
 /** The stored statuses of the selected stacks, each after its parent. @throws {ClusterError} */
 export async function readStatuses(invocation: Invocation): Promise<readonly StackStatus[]> {
-  const { loaded } = invocation;
+  return invocation.topmost.withAllStacks(async (opened) => readOpenedStatuses(opened, invocation));
+}
+
+async function readOpenedStatuses(
+  topmost: readonly OpenedStack[],
+  { loaded }: Invocation,
+): Promise<readonly StackStatus[]> {
   const calendar = new WindowCalendar();
-  const statusesPerTopmostStack = await invocation.topmost.withEachStack(async ({ stack }) => {
+  const reads = topmost.map(async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
     const children = loaded.stacks.flatMap((config) => {
       const live = loaded.childStates?.get(config.name)?.live;
@@ -105,5 +126,5 @@ export async function readStatuses(invocation: Invocation): Promise<readonly Sta
     ];
     return withAncestorStatuses(stack, statuses, loaded.stacks);
   });
-  return withLaggingChildren(statusesPerTopmostStack.flat());
+  return withLaggingChildren((await Promise.all(reads)).flat());
 }

@@ -90,7 +90,10 @@ export function progressLines(
     ...driftLines(transition, times),
     ...tierLines(transition, findDeniedObjects(next)),
     ...checkLines(transition),
-    ...at("info", [...orphanLines(transition), ...incidentLines(transition)]),
+    ...at("info", [
+      ...orphanLines(transition),
+      ...describeNewIncidents(transition.previous, transition.next),
+    ]),
   ]
     .map(({ level, text }) => ({ level, text: paintLine([`${next.name}: ${text}`], PLAIN) }))
     .concat(at("info", [...inSyncLines(transition), ...waitLines(transition)]));
@@ -198,14 +201,6 @@ function errorLines({ previous, next }: StatusTransition): readonly string[] {
     (each) => each && listErrorsAndCycles(each).map(plainText),
   );
   return findNew(lines, printed, String);
-}
-
-/**
- * The new notes about rollbacks, windows, hot-fixes and the like. The advice after a stall (label
- * `next`) is omitted here. The full status shows it together with the cause.
- */
-function incidentLines({ previous, next }: StatusTransition): readonly string[] {
-  return describeNewIncidents(previous, next).filter((text) => !text.startsWith("next: "));
 }
 
 /** Incident notes describe rollbacks, deployment windows, hot-fixes and the like. */

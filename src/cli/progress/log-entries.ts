@@ -11,9 +11,10 @@ import {
   isMissingPermission,
 } from "../../core/report/messages/permissions.ts";
 import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
+import { triageOne } from "../../core/report/verdict/triage.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
-import { findDeniedObjects } from "../status/summary.ts";
+import { describeNextStep, findDeniedObjects } from "../status/summary.ts";
 import {
   describeNewIncidents,
   findNewDrift,
@@ -70,10 +71,22 @@ export function logPass(
   logFindings(log, pass);
   logObjects(log, pass, deniedIds);
   for (const text of describeNewIncidents(previous, next)) log.info(text, logFields);
+  logNextStep(log, pass);
   // A top-level stack confirms every commit, on behalf of the children that it does not change.
   const confirmsCommit =
     next.inSync && next.parent === undefined && previous?.revision !== next.revision;
   if (confirmsCommit || isNewlyInSync(previous, next)) log.info("the stack is in sync", logFields);
+}
+
+function logNextStep(log: LogPort, { previous, next }: StatusChange): void {
+  const step = describeNextStep(triageOne({ status: next }));
+  if (
+    step === undefined ||
+    (previous && describeNextStep(triageOne({ status: previous }))) === step
+  ) {
+    return;
+  }
+  log.info(`next: ${step}`, { stack: next.name, commit: next.revision });
 }
 
 /** Logs each validation error of a commit once. */

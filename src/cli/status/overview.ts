@@ -5,17 +5,17 @@ import type {
   WatchStatus,
 } from "../../core/report/documents/status-document.ts";
 import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
-import { explainClosedWindow, noteText } from "../../core/report/messages/incidents.ts";
+import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { DETAILED_STACKS_MAX, describeSize } from "../../core/report/messages/overview.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import { type Need } from "../../core/report/verdict/concerns.ts";
-import { foldVictims, type Triaged, triage } from "../../core/report/verdict/triage.ts";
+import { foldVictims, type Triaged } from "../../core/report/verdict/triage.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { overflowNotice } from "./findings.ts";
 import { adviseOnUnwatched, renderStatus, statusAgeText } from "./report.ts";
-import { findingLine } from "./summary.ts";
+import { describeNextStep, findingLine, triageStatuses } from "./summary.ts";
 
 /** The colour of each list, and the most stacks in it. */
 const LISTS: Readonly<Record<Need, { readonly tone: Tone; readonly rowsMax: number }>> = {
@@ -36,33 +36,44 @@ const NAMES_MAX = 5;
  * truncated lists of those that are not in sync.
  *
  * @param selected The stack that the user named. It is always rendered in full.
+ * @param others Stacks that are not shown, but may be the cause.
  */
 export function renderStatusOrOverview(
   document: StatusDocument,
   view: View,
   selected?: string,
+  others: readonly StackStatus[] = [],
 ): string {
   const { stacks } = document;
   if (stacks.length <= DETAILED_STACKS_MAX) {
-    return renderCauses(stacks, view) + renderStatus(document, view);
+    return renderCauses(stacks, view, others) + renderStatus(document, view, others);
   }
   const selectedStack = stacks.find(({ name }) => name === selected);
-  if (selectedStack === undefined) return renderOverview(stacks, view);
+  if (selectedStack === undefined) return renderOverview(stacks, view, others);
   const descendants = stacks.filter((each) => each !== selectedStack);
-  return `${renderStatus({ stacks: [selectedStack] }, view)}\n${renderOverview(descendants, view)}`;
+  const full = renderStatus({ stacks: [selectedStack] }, view, [...descendants, ...others]);
+  return `${full}\n${renderOverview(descendants, view, [selectedStack, ...others])}`;
 }
 
 /** In a few full statuses, a cause looks like its victims. */
-function renderCauses(stacks: readonly StackStatus[], { nowMs, palette }: View): string {
-  const rows = foldVictims(triage(stacks.map((status) => ({ status })))).filter(
+function renderCauses(
+  stacks: readonly StackStatus[],
+  { nowMs, palette }: View,
+  others: readonly StackStatus[],
+): string {
+  const rows = foldVictims(triageStatuses(stacks, others)).filter(
     ({ need }) => need === "needs-person",
   );
   const hasVictim = rows.some(({ victims }) => victims.length > 0);
   return hasVictim ? paintSections([listRows("needs-person", rows, nowMs), []], palette) : "";
 }
 
-function renderOverview(stacks: readonly StackStatus[], view: View): string {
-  const triaged = triage(stacks.map((status) => ({ status })));
+function renderOverview(
+  stacks: readonly StackStatus[],
+  view: View,
+  others: readonly StackStatus[],
+): string {
+  const triaged = triageStatuses(stacks, others);
   const totals: Line = [...Map.groupBy(triaged, ({ need }) => need)].flatMap(
     ([need, { length }], index) => [
       index === 0 ? ": " : ", ",
@@ -151,13 +162,11 @@ function listRows(need: Need, rows: readonly Row[], nowMs: number): readonly Lin
     [{ text: NEED_NAMES[need], tone }],
     ...listed.flatMap((row): Line[] => {
       const { status } = row.stack;
-      const {
-        next,
-        reasons: [reason, ...causes],
-      } = explainTriaged(row, nowMs);
+      const [reason, ...causes] = explainTriaged(row);
+      const step = describeNextStep(row, nowMs);
       const details = [
         ...causes,
-        next && `next: ${noteText({ label: "next", parts: next })}`,
+        step && `next: ${step}`,
         row.victims.length > 0 && describeVictims(row.victims),
       ];
       return [

@@ -20,29 +20,38 @@ import { listFindings } from "./findings.ts";
 import { withoutRepeats } from "./repeats.ts";
 import {
   childSummaryLines,
+  describeNextStep,
   findingLine,
   listErrorsAndCycles,
   listIncidents,
   summarizeStack,
+  triageStatuses,
 } from "./summary.ts";
 
 /**
  * Renders each stack's status as text: a summary, errors, the objects, drift, orphans, warnings and
  * the next step.
+ * @param others Stacks that are not shown, but may be the cause.
  */
-export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: View): string {
+export function renderStatus(
+  { stacks }: StatusDocument,
+  { nowMs, palette }: View,
+  others: readonly StackStatus[] = [],
+): string {
+  const triaged = triageStatuses(stacks, others);
+  const steps = new Map(triaged.map((each) => [each.stack.status, describeNextStep(each, nowMs)]));
   const sections = stacks.map((stack) => {
     const shortened = withoutRepeats(stack);
-    const notes = listIncidentNotes(stack, nowMs);
+    const step = steps.get(stack);
     return [
       [...summarizeStack(stack), statusAgeText(stack, nowMs)],
       ...listUnwatchedWarning(stack),
       ...listErrorsAndCycles(stack),
-      ...listIncidents(notes.filter(({ label }) => label !== "next")),
+      ...listIncidents(listIncidentNotes(stack, nowMs)),
       ...childSummaryLines(stack, "done"),
       ...listObjects(shortened, nowMs),
       ...listFindings(shortened, { nowMs, tense: "done" }),
-      ...listIncidents(notes.filter(({ label }) => label === "next")),
+      ...(step === undefined ? [] : [findingLine("next", step, "wait")]),
     ];
   });
   return paintSections(sections, palette);

@@ -11,6 +11,8 @@ import {
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
+import { findNextStep } from "../../core/report/steps/next-step.ts";
+import { type Triaged, triage } from "../../core/report/verdict/triage.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 
@@ -90,6 +92,22 @@ export function listIncidents(notes: readonly IncidentNote[]): readonly Line[] {
     const text = note.label === "action" ? noteText(note) : asSentence(noteText(note));
     return findingLine(note.label, text, "wait");
   });
+}
+
+/** The entries for `stacks`, whose causes may be among `others`. */
+export function triageStatuses(
+  stacks: readonly StackStatus[],
+  others: readonly StackStatus[],
+): readonly Triaged[] {
+  const shown = new Set(stacks);
+  const all = [...stacks, ...others].map((status) => ({ status }));
+  return triage(all).filter(({ stack }) => shown.has(stack.status));
+}
+
+/** The next step as a sentence, if there is one. */
+export function describeNextStep(triaged: Triaged, nowMs?: number): string | undefined {
+  const step = findNextStep(triaged, nowMs);
+  return step && asSentence(noteText(step));
 }
 
 /** The most children that a parent's summary names. */

@@ -1,5 +1,5 @@
 import { type Documentation, REASONS } from "./reasons.ts";
-import { CHECK_FAILED, type StallCause } from "./verdict.ts";
+import { CHECK_FAILED, STACK_ORIGIN, type StallCause } from "./verdict.ts";
 
 interface StallReason extends Documentation {
   /** The reason says what to repair, so the status gives `nextStep` instead of pointing to a log. */
@@ -101,8 +101,10 @@ export function formatCause({
 
 /** The label for what a blocker waits for. A stalled target's own cause says more than `Stalled`. */
 export function blockerLabel(
-  { reason }: { readonly reason: string },
+  { origin, reason }: { readonly origin?: string; readonly reason: string },
   targetCause?: { readonly reason: string },
 ): string {
+  // A stack has this reason in many states, such as while it is held or suspended.
+  if (reason === "Stalled" && origin === STACK_ORIGIN && !targetCause) return "has not rolled out";
   return reasonLabel(reason === "Stalled" ? (targetCause?.reason ?? reason) : reason);
 }

@@ -12,7 +12,7 @@ import type { Visit } from "../http/route-table.ts";
 import { appearanceOf } from "../views/appearance.ts";
 import { renderDetails, renderNotes } from "../views/card.ts";
 import { renderObjectDrift } from "../views/findings.ts";
-import { listObjectNotes, renderIncidents } from "../views/incidents.ts";
+import { renderObjectIncidents } from "../views/incidents.ts";
 import type { PageResponse } from "../views/reply.ts";
 import { createStackContext, findIncomingEdges } from "../views/stack-context.ts";
 import {
@@ -43,7 +43,8 @@ export async function showObject(visit: Visit): Promise<PageResponse> {
 
 async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementContent> {
   const { stack, object, inspection } = found;
-  const incoming = findIncomingEdges(stack, visit.visitor.read().stacks, new Memos());
+  const { stacks } = visit.visitor.read();
+  const incoming = findIncomingEdges(stack, stacks, new Memos());
   const ids = new Set(stack.status.objects.map(({ id }) => id));
   const context = {
     ...createStackContext(stack, incoming),
@@ -59,7 +60,7 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
   return html.div(
     { class: "object" },
     notes && html.div({ class: "card", "data-group": appearanceOf(object).group }, notes),
-    renderIncidents(stack, listObjectNotes(stack, object)),
+    renderObjectIncidents(stack, object, stacks),
     pending.length > 0 && titledSection("Pending change", renderDiff(pending)),
     renderObjectDrift(context, object.id),
     pods,

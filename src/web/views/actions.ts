@@ -16,7 +16,7 @@ import {
   isTipRejected,
   listFailedHooks,
 } from "../../core/report/documents/status-predicates.ts";
-import type { IncidentNote } from "../../core/report/messages/incidents.ts";
+import type { StepAction } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
@@ -157,10 +157,7 @@ export function renderObjectButtons(stack: PageStack, object: ObjectStatus): Ele
 }
 
 /** The button for a next step, or who may take it. Without a login there are only the commands. */
-export function renderStep(
-  stack: PageStack,
-  { verb, stack: name }: NonNullable<IncidentNote["step"]>,
-): ElementContent {
+export function renderStep(stack: PageStack, { verb, stack: name }: StepAction): ElementContent {
   if (stack.verbs === undefined) return undefined;
   const isOwn = name === stack.status.name;
   // `parent` is unset if the visitor may not see it.

@@ -1,7 +1,9 @@
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
+import { findState, STATE_NAMES, type StackState } from "../../core/report/messages/state-names.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
-import type { Reason, StackGroup } from "../../core/report/verdict/effects.ts";
+import { assess } from "../../core/report/verdict/assessment.ts";
+import type { StackGroup } from "../../core/report/verdict/effects.ts";
+import { isLoading } from "../../core/report/verdict/triage.ts";
 import { type IconStyle, icon } from "../html/icon.ts";
 import type { PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
@@ -12,50 +14,28 @@ export interface BadgeStyle extends IconStyle {
 }
 
 /** How each group of stacks is shown. */
-export const GROUP_STYLES: Readonly<Record<StackGroup, BadgeStyle>> = {
-  failing: { label: "Failing", iconName: "alert", tone: "bad" },
-  approval: { label: "Waits for approval", iconName: "pause", tone: "held" },
-  progressing: { label: "In progress", iconName: "rolling", tone: "moving" },
-  waiting: { label: "Waits for children", iconName: "dash", tone: "quiet" },
-  "waiting-for-parent": { label: "Waits for parent", iconName: "pause", tone: "held" },
-  observed: { label: "Only observed", iconName: "dash", tone: "held" },
-  "on-hold": { label: "Deferred", iconName: "clock", tone: "held" },
-  paused: { label: "Suspended", iconName: "pause", tone: "held" },
-  "in-sync": { label: "In sync", iconName: "ready", tone: "good" },
+export const GROUP_STYLES: Readonly<Record<StackGroup | "held", IconStyle>> = {
+  failing: { iconName: "alert", tone: "bad" },
+  approval: { iconName: "pause", tone: "held" },
+  held: { iconName: "pause", tone: "held" },
+  progressing: { iconName: "rolling", tone: "moving" },
+  waiting: { iconName: "dash", tone: "quiet" },
+  "waiting-for-parent": { iconName: "pause", tone: "held" },
+  observed: { iconName: "dash", tone: "held" },
+  "on-hold": { iconName: "clock", tone: "held" },
+  paused: { iconName: "pause", tone: "held" },
+  "in-sync": { iconName: "ready", tone: "good" },
 };
 
-export const HELD_STYLE: BadgeStyle = { label: "Held", iconName: "pause", tone: "held" };
-
-/** The reasons for which a badge can say more than the stack's group does. */
-const REASON_STYLES: Readonly<Partial<Record<Reason, Partial<BadgeStyle>>>> = {
-  RequestFailed: { label: "Error" },
-  Throttled: { label: "Throttled" },
-  PublishFailed: { label: "Cannot publish" },
-  NotEnforcing: { label: "Not enforcing" },
-  TipInvalid: { label: "Invalid commit" },
-  Stalled: { label: "Stalled", iconName: "cross" },
-  ObjectRejected: { label: "Apply failed" },
-  ManifestInvalid: { label: "Invalid manifest" },
-  DeclarationRejected: { label: "Invalid child" },
-  ActionRequired: { label: "Needs action" },
-  HealthCheckFailed: { label: "Check failed", iconName: "cross" },
-  HealthCheckPending: { label: "Checking" },
-  Recovering: { label: "Recovering" },
-  RollingOut: { label: "Rolling out" },
-  Held: HELD_STYLE,
-  RollbackRequested: { label: "Rolling back" },
-  Reverting: { label: "Drifted", iconName: "drift" },
-  ScaledToZero: { label: "Scaled to zero" },
-  VersionSkew: { label: "Version skew" },
-  Drifted: { label: "Drifted", iconName: "drift" },
-  RestartMissed: { label: "Needs restart" },
-  Pruning: { label: "Pruning" },
-  PruneWaiting: { label: "Pruning" },
-  PruneHeld: { label: "Cannot prune" },
-  RolledBack: { label: "Rolled back", iconName: "undo" },
-  HeldByWindow: { label: "Waits for window" },
-  HeldByDependencyWindow: { label: "Waits for window" },
-  Hotfixed: { label: "Hot-fixed" },
+/** The states that do not look like their group. */
+const STATE_STYLES: Readonly<Partial<Record<StackState, Partial<IconStyle>>>> = {
+  loading: GROUP_STYLES.progressing,
+  held: GROUP_STYLES.held,
+  Stalled: { iconName: "cross" },
+  HealthCheckFailed: { iconName: "cross" },
+  Reverting: { iconName: "drift" },
+  Drifted: { iconName: "drift" },
+  RolledBack: { iconName: "undo" },
 };
 
 export function badge({ iconName, tone }: IconStyle, label: string): PageNode {
@@ -69,32 +49,24 @@ export function stackBadge(stack: PageStack): PageNode {
 
 /** A stack's state for a glance. `stackState` has the sentence that goes with it. */
 export function stackAppearance(stack: PageStack): BadgeStyle {
-  const { status, mode } = stack;
-  const verdict = assess(status, mode);
-  const { group, reasons, tone } = verdict;
-  const style = GROUP_STYLES[group];
-  if (isLoading(stack, tone)) return { ...GROUP_STYLES.progressing, label: "Loading" };
-  if (group === "approval") return style;
-  if (group === "paused") {
-    return (status.suspended ?? status.suspendedInGit) ? style : { ...style, label: "Off" };
-  }
-  const [reason] = reasons;
-  // A cycle or a failed promotion makes a stack fail, whatever its reasons are.
-  if (reason === undefined || (group === "failing" && tone !== "bad")) return style;
-  if (isHeld(status, verdict)) return HELD_STYLE;
-  const isRollingBack = reason === "RollingOut" && status.rollback !== undefined;
-  return { ...style, ...REASON_STYLES[isRollingBack ? "RollbackRequested" : reason] };
+  const verdict = assess(stack.status, stack.mode);
+  const state = findState(stack, verdict);
+  return {
+    ...GROUP_STYLES[verdict.group],
+    ...STATE_STYLES[state],
+    label: badgeLabel(STATE_NAMES[state]),
+  };
+}
+
+/** A name such as "hot-fixed" is no plain word, so `capitalize` would leave it. */
+export function badgeLabel(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
 /** A stack's state in a sentence. */
 export function stackState(stack: PageStack): StateSummary {
   const state = describeState(stack.status);
-  return isLoading(stack, state.tone)
+  return isLoading(stack, state)
     ? { text: "reading the repository and the cluster", tone: "wait" }
     : state;
-}
-
-/** Before its first pass, a stack is shown as loading unless it has already failed. */
-function isLoading({ lastPassAt }: PageStack, tone: StateSummary["tone"]): boolean {
-  return lastPassAt === "" && tone !== "bad";
 }

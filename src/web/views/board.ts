@@ -25,7 +25,7 @@ export function renderObjects(context: StackContext): PageNode | undefined {
   const { children, notEnforcing, objects, refusals } = context.stack.status;
   if (notEnforcing !== undefined) {
     return emptyNote(
-      "Not enforcing",
+      "Not syncing",
       "Lockstep cannot compare the cluster with Git, so the state of the objects is unknown and drift is not reverted. It keeps retrying.",
     );
   }
@@ -56,7 +56,7 @@ function renderNoObjects({ status, source, lastPassAt, isManual }: PageStack): P
       "No active revision yet",
       status.tip === ""
         ? `No commit of ${describeRef(source)} of ${source.url} has been read yet.`
-        : `The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it ${when}.`,
+        : "The latest commit is not applied because of the errors above.",
     );
   }
   const advice = followsBranch(source)

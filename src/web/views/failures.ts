@@ -1,7 +1,7 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
-import { isNotStarted } from "../../core/report/messages/next-steps.ts";
+import { isNotStarted } from "../../core/report/steps/repairs.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { ago } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";

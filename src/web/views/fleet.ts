@@ -9,6 +9,7 @@ import {
   ALL_STACKS,
   type FleetCell,
   type FleetTable,
+  nameShownState,
   summarizeFleet,
   tabulateFleet,
 } from "../../core/report/fleet/tables.ts";
@@ -17,7 +18,7 @@ import { ago, elementId, hint } from "../html/elements.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
-import { badge, GROUP_STYLES, HELD_STYLE } from "./badge.ts";
+import { badge, badgeLabel, GROUP_STYLES } from "./badge.ts";
 import { renderHeader } from "./header.ts";
 import { withTimeLeft } from "./promotion.ts";
 
@@ -156,12 +157,11 @@ function renderClusterLinks(
 
 const STATE_STYLES = {
   ...GROUP_STYLES,
-  held: HELD_STYLE,
-  unknown: { label: "Unknown", iconName: "alert", tone: "bad" },
+  unknown: { iconName: "alert", tone: "bad" },
 } as const;
 
 function stateBadge(state: ShownState): PageNode {
-  return badge(STATE_STYLES[state], STATE_STYLES[state].label);
+  return badge(STATE_STYLES[state], badgeLabel(nameShownState(state)));
 }
 
 /** A link to the cluster's status page, or to the page of one of its stacks. */

@@ -1,6 +1,7 @@
 import { ACTION_VERBS, type Action } from "../../core/config/access/verbs.ts";
-import { listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { findNextStep } from "../../core/report/steps/next-step.ts";
+import { triageOne } from "../../core/report/verdict/triage.ts";
 import { findLastRollout } from "./rollouts.ts";
 
 /** Of the advised actions, the one with the lowest number gets the main button. */
@@ -20,15 +21,16 @@ const RANKS: Readonly<Record<Action, number | "never">> = {
   fetch: "never",
 };
 
-/** The safe next step, if the page has a button for it. It follows the advice that `status` prints. */
+/** The safe action of the next step, if it has one. */
 export function findMainAction(stack: PageStack): Action | undefined {
   const { status } = stack;
   const { name, rollback, suspended } = status;
   if (rollback !== undefined || (suspended !== undefined && suspended.manual !== true)) {
     return undefined;
   }
+  const { actions = [] } = findNextStep(triageOne(stack)) ?? {};
   const advised = new Set<string>(
-    listIncidentNotes(status).flatMap(({ step }) => (step?.stack === name ? step.verb : [])),
+    actions.flatMap((each) => (each.stack === name ? each.verb : [])),
   );
   // A rollback does not undo what a hook has half done.
   if (advised.has("retry")) advised.delete("rollback");

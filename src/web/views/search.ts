@@ -3,7 +3,8 @@ import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
-import { describeStack, GROUP_NAMES } from "../../core/report/messages/overview.ts";
+import { describeStack } from "../../core/report/messages/overview.ts";
+import { findState, STATE_NAMES } from "../../core/report/messages/state-names.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { type Triaged, triage } from "../../core/report/verdict/triage.ts";
 import { elementId, hint } from "../html/elements.ts";
@@ -103,7 +104,8 @@ function stackText(stack: PageStack): string {
     revision,
     tip,
     change?.commit ?? "",
-    GROUP_NAMES[group],
+    STATE_NAMES[group],
+    STATE_NAMES[findState(stack)],
     state,
     cause,
   ]

@@ -3,6 +3,7 @@ import { capitalize } from "../../core/model/base/sentences.ts";
 import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { findNextStep } from "../../core/report/steps/next-step.ts";
 import type { Need } from "../../core/report/verdict/concerns.ts";
 import type { Triaged } from "../../core/report/verdict/triage.ts";
 import { elementId, hint } from "../html/elements.ts";
@@ -12,6 +13,7 @@ import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
 import { stackBadge } from "./badge.ts";
 import { commitLink, linkCommits } from "./forge-links.ts";
+import { renderParts } from "./incidents.ts";
 import { type ListChoice, listPath, type SortKey } from "./list-choice.ts";
 import { traitsOf } from "./list-entries.ts";
 import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
@@ -124,15 +126,17 @@ function renderRow(
 }
 
 function renderExplanation(triaged: Triaged<PageStack>): ElementContent {
-  const { reasons, next } = explainTriaged(triaged);
-  const step = next?.map((each) =>
-    typeof each === "string" ? each : [each.lead, html.code(each.code)],
-  );
+  const step = findNextStep(triaged);
   return [
-    reasons.map((each) =>
+    explainTriaged(triaged).map((each) =>
       html.p({ class: "row-text" }, sentence(linkCommits(each, triaged.stack.status))),
     ),
-    step && html.p({ class: "row-next" }, html.strong("Next: "), sentence(step)),
+    step &&
+      html.p(
+        { class: "row-next" },
+        html.strong("Next: "),
+        sentence(renderParts(step.parts, triaged.stack, false)),
+      ),
   ];
 }
 
@@ -145,7 +149,7 @@ function renderVictims(cause: string, victims: readonly Triaged<PageStack>[]): P
         joinWithSpaces(
           stackLink(each.stack.status.name),
           stackBadge(each.stack),
-          html.span(sentence(explainTriaged(each).reasons[0])),
+          html.span(sentence(explainTriaged(each)[0])),
         ),
       ),
     );

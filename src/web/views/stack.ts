@@ -7,6 +7,8 @@ import { describeChart } from "../../core/report/messages/chart.ts";
 import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { findNextStep } from "../../core/report/steps/next-step.ts";
+import { triageOne } from "../../core/report/verdict/triage.ts";
 import { elementId, hint, labelledItem } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
@@ -17,7 +19,7 @@ import { badge, GROUP_STYLES, stackBadge, stackState } from "./badge.ts";
 import { renderFailures } from "./failures.ts";
 import { commitLink, linkCommits } from "./forge-links.ts";
 import { fact, renderHeader } from "./header.ts";
-import { listNotes, renderIncidents } from "./incidents.ts";
+import { renderIncidents } from "./incidents.ts";
 import { findStage, renderRequest, type SentRequest } from "./request.ts";
 import { findLastRollout, renderRolloutAge } from "./rollouts.ts";
 import { stackLink } from "./route.ts";
@@ -46,8 +48,8 @@ export function renderStack(
   const tab = findTab(tabId);
   // Until the status shows a request, its advice is from before the click.
   const pending = request && findStage(stack, request) === "pending" ? request.verb : undefined;
-  const notes = listNotes(stack).filter(({ label }) => pending === undefined || label !== "next");
-  const stepVerbs = notes.map(({ step }) => (step?.stack === name ? step.verb : undefined));
+  const step = pending === undefined ? findNextStep(triageOne(stack, stacks)) : undefined;
+  const stepVerbs = step?.actions?.flatMap((each) => (each.stack === name ? each.verb : [])) ?? [];
   return html.div(
     { id: elementId("stack", name), class: "stack" },
     renderHeader({
@@ -62,7 +64,7 @@ export function renderStack(
         renderParentHold(stack),
         renderErrors(context),
         renderFailures(context),
-        renderIncidents(stack, notes),
+        renderIncidents(stack, step),
       ),
       facts: [...listFacts(stack), ...listDependencyFacts(name, stacks)],
     }),

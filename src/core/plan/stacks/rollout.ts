@@ -6,6 +6,7 @@ import { isSettled } from "../../report/documents/status-predicates.ts";
 import { nameFailure } from "../../report/messages/blockers.ts";
 import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
+import { findState, STATE_NAMES } from "../../report/messages/state-names.ts";
 import { assess } from "../../report/verdict/assessment.ts";
 import { isRecovering } from "../../report/verdict/stuck-objects.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
@@ -140,13 +141,20 @@ function explainUnfinished(dependency: Dependency): Explanation {
     (status.objects.length > 0 || (status.healthChecks ?? status.checks) !== undefined) &&
     assess(status).isQuiescent
   ) {
-    return ["Stalled", `it is stalled at ${commit}${detail}`];
+    return ["Stalled", `it ${describeStandstill(status)} ${commit}${detail}`];
   }
   if (!hasAgent) {
     return ["Stalled", `it has not rolled out ${commit}, and no agent is syncing it`];
   }
   const reason = unsettledObjects.some(isRecovering) ? "Recovering" : "RollingOut";
   return [reason, `it has not rolled out ${commit} yet${detail}`];
+}
+
+/** It must not give the stack another state than the one that it is shown in. A commit follows. */
+function describeStandstill(status: StackStatus): string {
+  const state = findState({ status });
+  const isAdjective = state === "Stalled" || state === "held" || state === "blocked";
+  return isAdjective ? `is ${STATE_NAMES[state]} at` : "cannot finish rolling out";
 }
 
 function nameRollout({ status, tip, hasChangedInputs }: Dependency): string {

@@ -1,7 +1,7 @@
 import { compareText, countText, shortCommit, truncate } from "../../model/base/text.ts";
 import { commitPageUrl } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow } from "../messages/markdown.ts";
-import { GROUP_NAMES } from "../messages/overview.ts";
+import { STATE_NAMES } from "../messages/state-names.ts";
 import {
   compareStates,
   type FleetCluster,
@@ -24,11 +24,6 @@ const VERSION_LENGTH_MAX = 40;
 
 /** Heads the row of a problem of a whole cluster. */
 export const ALL_STACKS = "(all)";
-
-const STATE_NAMES: Readonly<Record<ShownState, string>> = {
-  ...GROUP_NAMES,
-  unknown: "unknown",
-};
 
 /** Its text is untrusted. */
 export interface FleetCell {
@@ -124,7 +119,7 @@ function listClusterProblems(clusters: readonly FleetCluster[]): FleetTable["row
   );
   return [...Map.groupBy(all, ({ problem }) => problem)].map(([problem, places]) => [
     { text: ALL_STACKS },
-    { text: STATE_NAMES.unknown, state: "unknown" },
+    { text: nameShownState("unknown"), state: "unknown" },
     listClusters(places),
     { text: problem },
   ]);
@@ -138,14 +133,16 @@ function listStackProblems(name: string, places: readonly Placement[]): FleetTab
   return [...groups.values()].map((group) => {
     const state = stateOf(group);
     const cause = { text: truncate(group[0]?.stack.cause ?? "", CAUSE_LENGTH_MAX) };
-    return [{ text: name }, { text: STATE_NAMES[state], state }, listClusters(group), cause];
+    return [{ text: name }, { text: nameShownState(state), state }, listClusters(group), cause];
   });
 }
 
 function cellOfCluster({ name, problems }: FleetCluster, places: readonly Placement[]): FleetCell {
   const place = places.find(({ cluster }) => cluster === name);
   if (place !== undefined) return cellOf(place);
-  return problems.length > 0 ? { text: STATE_NAMES.unknown, state: "unknown" } : { text: "–" };
+  return problems.length > 0
+    ? { text: nameShownState("unknown"), state: "unknown" }
+    : { text: "–" };
 }
 
 /** One row for each different cell: the most urgent first, and then the most common. */
@@ -178,7 +175,7 @@ function cellOf({ pageUrl, stack }: Placement): FleetCell & { readonly state: Sh
   const more = texts.splice(VERSIONS_MAX).length;
   const runs = texts.join(", ") + (more > 0 ? ` and ${more} more` : "");
   const notes = [
-    ...(state === "in-sync" ? [] : [STATE_NAMES[state]]),
+    ...(state === "in-sync" ? [] : [nameShownState(state)]),
     ...(drifted > 0 ? [`${drifted} drifted`] : []),
   ];
   const suffix = notes.length === 0 ? "" : ` (${notes.join(", ")})`;
@@ -210,7 +207,7 @@ export function summarizeFleet({ clusters }: FleetDocument): string {
   const byState = Map.groupBy(clusters, stateOfCluster);
   const counts = SHOWN_STATES.flatMap((state) => {
     const count = byState.get(state)?.length;
-    return count === undefined ? [] : [`${count} ${STATE_NAMES[state]}`];
+    return count === undefined ? [] : [`${count} ${nameShownState(state)}`];
   });
   return `${countText(clusters.length, "cluster")}: ${counts.join(", ")}`;
 }
@@ -225,4 +222,8 @@ export function renderFleetMarkdown(document: FleetDocument): string {
     return `## ${title}\n\n${cells.map(markdownRow).join("\n")}\n\n`;
   });
   return `${tables.join("")}${summarizeFleet(document)}\n`;
+}
+
+export function nameShownState(state: ShownState): string {
+  return state === "unknown" ? state : STATE_NAMES[state];
 }

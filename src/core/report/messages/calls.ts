@@ -1,10 +1,8 @@
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
 import { describeOrigin, isInferred } from "../../rollout/graph/model/origin.ts";
-import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { withoutReady } from "../documents/status-predicates.ts";
-import type { NoteParts } from "./next-steps.ts";
-import { createObjectNamer, type ObjectNamer } from "./objects.ts";
+import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
+import type { ObjectNamer } from "./objects.ts";
 
 /** Where the order of a wait comes from, and how to drop it. `undefined` unless it is inferred. */
 export function explainInferredWait(blocker: BlockerStatus): string | undefined {
@@ -18,23 +16,7 @@ export function explainInferredWait(blocker: BlockerStatus): string | undefined 
   return `the order is ${describeOrigin(origin)}; ${annotation} drops it`;
 }
 
-/** What to do about the callers that a failed callee keeps on their old version. */
-export function adviseOnHeldCallers(stack: StackStatus): NoteParts | undefined {
-  const [wait] = withoutReady(stack.objects).flatMap(({ id, blockers }) =>
-    blockers
-      .filter((each) => isInferred(each) && each.reason === "Stalled")
-      .flatMap(({ to }) => (parseObjectId(to) === undefined ? [] : { caller: id, callee: to })),
-  );
-  if (wait === undefined) return undefined;
-  const name = createObjectNamer(stack);
-  return [
-    `if ${name(wait.caller)} can be released without ${name(wait.callee)}, add `,
-    { code: droppingAnnotation(wait.callee) },
-    " to its annotations in Git",
-  ];
-}
-
-function droppingAnnotation(callee: string): string {
+export function droppingAnnotation(callee: string): string {
   return `${CONTROL_KEYS.after}: ${callee}@none`;
 }
 

@@ -14,46 +14,38 @@ import type { FaultStatus } from "../documents/judgement.ts";
 import { type ChangedStack, nameChange } from "../documents/named-commit.ts";
 import { OTHER_TEAM, stackText } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import {
-  isTipRejected,
-  listAwaitedDependents,
-  listFailedHooks,
-  withoutReady,
-} from "../documents/status-predicates.ts";
+import { isTipRejected, withoutReady } from "../documents/status-predicates.ts";
 import {
   explainUndone,
   findWaitingCommit,
   isFixHeldByWindow,
   nameAwaitedFix,
 } from "./awaited-fix.ts";
-import { adviseOnHeldCallers } from "./calls.ts";
-import {
-  adviseOnCause,
-  adviseOnFix,
-  adviseOnHold,
-  findFirstStep,
-  type NoteParts,
-} from "./next-steps.ts";
 import { createObjectNamer } from "./objects.ts";
+
+interface CodePart {
+  readonly code: string;
+  /** The words that lead up to a command. */
+  readonly lead?: string;
+  /** What a page with buttons says instead of `lead` and the command. */
+  readonly words?: string;
+}
+
+/** The page shows the name of a `stack` as a link. */
+export type NoteParts = readonly (string | CodePart | { readonly stack: string })[];
+
+/** What a command does, for which the page has a button. */
+export interface StepAction {
+  readonly verb: "sync" | "rollback" | "resume" | "retry" | "confirm";
+  readonly stack: string;
+}
 
 /** A line below a stack's state. */
 export interface IncidentNote {
-  readonly label:
-    | "rollback"
-    | "window"
-    | "hot-fix"
-    | "revert"
-    | "hook"
-    | "cause"
-    | "next"
-    | "action";
+  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "cause" | "action";
   /** Commands and commit trailers are `code` parts, which the status page formats as code. */
   readonly parts: NoteParts;
-  /** What the note's command does, for which the page has a button. */
-  readonly step?: {
-    readonly verb: "sync" | "rollback" | "resume" | "retry" | "confirm";
-    readonly stack: string;
-  };
+  readonly step?: StepAction;
   /** The object of a hot-fix. */
   readonly object?: string;
   /** A pull request to link to at the end of the note. */
@@ -67,14 +59,13 @@ const ACTION_NOTE_MS = 86_400_000;
 
 /**
  * Explains a stack's rollback, leftover hooks, window, hot-fixes, revert pull request and
- * `onFailure` state, and what to do about a stall.
+ * `onFailure` state.
  *
  * @param nowMs If given, each deadline also shows the time left.
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
   const nameOf = createObjectNamer(stack);
-  const approval = findOpenApproval(stack);
   const undone = explainUndone(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     undone === undefined ? undefined : { label: "cause", parts: [undone] },
@@ -96,23 +87,6 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
     },
     ...(stack.faults ?? []).slice(0, CAUSES_MAX).map((each) => noteFault(each, nameOf)),
     ...noteOnFailure(stack.onFailure, nowMs),
-    noteRetry(stack),
-    noteStall(stack),
-    noteHeldCallers(stack),
-    noteHold(stack),
-    approval && {
-      label: "next",
-      parts: [
-        approval.stack === OTHER_TEAM
-          ? `the changes must be approved on ${OTHER_TEAM}`
-          : {
-              lead: "to approve the changes, run: ",
-              code: approveCommand(stack),
-              words: "review the changes, and approve them",
-            },
-      ],
-      step: { verb: "sync", stack: approval.stack },
-    },
     noteLastAction(stack, nowMs),
   ];
   return notes.filter((each) => each !== undefined);
@@ -158,31 +132,18 @@ export function approveCommand({
   return `lockstep sync --stack ${stack}${commit}${approval?.prune ? " --prune" : ""}`;
 }
 
-function noteRetry(stack: StackStatus): IncidentNote | undefined {
-  const [hookId] = listFailedHooks(stack);
-  const hook = withoutReady(stack.objects).find(({ id }) => id === hookId);
-  if (stack.notEnforcing !== undefined || hook === undefined) return undefined;
-  const code = `lockstep retry ${stack.name}`;
-  const parts = [
-    ...adviseOnFix(hook),
-    ", or run the failed hook again",
-    { lead: " with ", code, words: "" },
-  ];
-  return { label: "next", parts, step: { verb: "retry", stack: stack.name } };
-}
-
 /** A note as plain text, without its label. */
-export function noteText({ parts, pullRequest }: IncidentNote): string {
+export function noteText({ parts, pullRequest }: Omit<IncidentNote, "label">): string {
   const text = parts
-    .map((part) => (typeof part === "string" ? part : `${part.lead ?? ""}${part.code}`))
+    .map((part) => {
+      if (typeof part === "string") return part;
+      return "stack" in part ? part.stack : `${part.lead ?? ""}${part.code}`;
+    })
     .join("");
   return pullRequest === undefined
     ? text
     : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
 }
-
-const NEEDLESS_ADVICE =
-  ". The earlier version failed too; lockstep resume --all --needless ends all such rollbacks";
 
 export function noteRollback(
   rollback: RollbackStatus,
@@ -198,8 +159,8 @@ export function noteRollback(
   const end = [
     // The leader works out the cause after it has begun.
     (rollback.awaitedFix ?? inheritedFrom) === undefined
-      ? ". Push a fix to end it"
-      : `. Push a fix: it ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
+      ? ""
+      : `. It ends${inheritedFrom === undefined ? "" : " here"} when Git changes ${nameAwaitedFix(stack)}`,
     isCauseHotfixed(rollback.awaitedFix, stack.hotfixes)
       ? ". During the hot-fix, only a change of a field that went back counts"
       : "",
@@ -211,7 +172,6 @@ export function noteRollback(
       origin,
       reason === "" ? "" : ` (${reason})`,
       hasChangeHeldByWindow ? ". It ends when a held change of the stack is deployed" : end,
-      stack.needlessRollback ? NEEDLESS_ADVICE : "",
       inheritedFrom === OTHER_TEAM
         ? ""
         : {
@@ -220,7 +180,7 @@ export function noteRollback(
             words: "",
           },
     ],
-    step: { verb: "resume", stack: inheritedFrom ?? stack.name },
+    ...(inheritedFrom !== undefined && { step: { verb: "resume", stack: inheritedFrom } }),
   };
 }
 
@@ -310,89 +270,17 @@ function noteOnFailure(
   { actsAt, noRollback, noPullRequest }: StackStatus["onFailure"] = {},
   nowMs?: number,
 ): readonly IncidentNote[] {
+  // The next step gives the time of a rollback.
+  const revertsAt = noRollback && actsAt;
   const notes = [
-    ["next", actsAt && `if the stall lasts, onFailure acts at ${deadlineText(actsAt, nowMs)}`],
     ["rollback", noRollback && `not started automatically, because ${noRollback}`],
+    [
+      "revert",
+      revertsAt && `if the stall lasts, onFailure acts at ${deadlineText(revertsAt, nowMs)}`,
+    ],
     ["revert", noPullRequest && `no pull request is open, because ${noPullRequest}`],
   ] as const;
   return notes.flatMap(([label, text]) => (text ? [{ label, parts: [text] }] : []));
-}
-
-/**
- * Suggests what to do about a stall. Objects with an API error are left out, because the error has
- * its own advice. So are objects with a hot-fix, which may be what causes the stall.
- */
-function noteStall(stack: StackStatus): IncidentNote | undefined {
-  const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
-  if (notEnforcing !== undefined) return undefined;
-  if (rollback !== undefined) return noteDependentAhead(stack);
-  const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
-  const stalled = withoutReady(objects).find(
-    ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
-  );
-  if (stalled === undefined) return undefined;
-  const parts = adviseWithoutRollback(stack, adviseOnFix(stalled));
-  if (parts !== undefined) {
-    return noteRetry(stack) === undefined ? { label: "next", parts } : undefined;
-  }
-  return {
-    label: "next",
-    parts: [
-      ...adviseOnCause(stalled),
-      { lead: " with ", code: `lockstep rollback ${name}`, words: "" },
-    ],
-    step: { verb: "rollback", stack: name },
-  };
-}
-
-function noteHeldCallers(stack: StackStatus): IncidentNote | undefined {
-  const parts = adviseOnHeldCallers(stack);
-  return parts && { label: "next", parts };
-}
-
-function noteHold(stack: StackStatus): IncidentNote | undefined {
-  const parts = adviseOnHold(stack);
-  return parts && { label: "next", parts };
-}
-
-/** What to do about a stall that a rollback may not end, or not safely. */
-export function adviseAgainstRollback(stack: StackStatus): string | undefined {
-  const parts = adviseWithoutRollback(stack, ["push a fix"]);
-  return parts && noteText({ label: "next", parts });
-}
-
-function adviseWithoutRollback(stack: StackStatus, fix: NoteParts): NoteParts | undefined {
-  const { faults = [], noGoodCommit, objects, rollbackObstacle } = stack;
-  const excused = faults.filter(({ blame }) => blame !== "commit");
-  const isExcused = withoutReady(objects).every(
-    ({ id, phase }) => phase !== "Stalled" || excused.some((each) => each.id === id),
-  );
-  if (isExcused && excused.length > 0) {
-    const { object } = excused.find((each) => each.object !== undefined) ?? {};
-    const repair = findFirstStep(stack);
-
-    const isOpen = excused.some(({ blame, commit }) => blame === "unknown" && commit !== undefined);
-    const mayHelp = isOpen && noGoodCommit !== true && rollbackObstacle === undefined;
-    if (!mayHelp) return [adviseOnOtherCause(object, repair)];
-    const lead =
-      repair === undefined
-        ? "read the logs of the failing pods. If they point to the release"
-        : `${repair}. If the release is at fault`;
-    return [`${lead}, run lockstep rollback ${stack.name}`];
-  }
-  if (noGoodCommit === true) return [...fix, ". There is no good commit to roll back to"];
-  return rollbackObstacle === undefined
-    ? undefined
-    : [...fix, `. A rollback may do harm, because ${rollbackObstacle}`];
-}
-
-/** @param object What the evidence points to. */
-function adviseOnOtherCause(object: string | undefined, repair: string | undefined): string {
-  if (object !== undefined) return `look at ${object} first. A rollback is unlikely to help`;
-  return (
-    repair ??
-    "read the logs and Events of the failing pods, and remove the cause. A rollback is unlikely to help"
-  );
 }
 
 const BLAME_TEXTS: Readonly<Record<FaultStatus["blame"], string>> = {
@@ -411,21 +299,6 @@ export function explainFault(fault: FaultStatus, name = fault.id): string {
 function noteFault(fault: FaultStatus, nameOf: (id: string) => string): IncidentNote {
   const name = parseObjectId(fault.id) === undefined ? fault.id : nameOf(fault.id);
   return { label: "cause", parts: [explainFault(fault, name)] };
-}
-
-/** The dependent's stack goes back by itself only if its own `onFailure` allows it. */
-function noteDependentAhead(stack: StackStatus): IncidentNote | undefined {
-  const { parent } = stack;
-  const [ahead] = listAwaitedDependents(stack);
-  if (ahead === undefined) return undefined;
-  const advice = `the rollback waits for the stack of ${ahead.id}. If that does not go back by itself, roll it back`;
-  const command = {
-    lead: "run ",
-    code: `lockstep rollback ${parent}`,
-    words: "roll back the parent",
-  };
-  const parts = parent ? [`${advice}, or `, command] : [advice];
-  return { label: "next", parts, ...(parent && { step: { verb: "rollback", stack: parent } }) };
 }
 
 /**

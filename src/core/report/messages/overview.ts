@@ -23,19 +23,6 @@ import { describeState } from "./stack-state.ts";
 /** With more stacks than this, the status page and `lockstep status` show an overview. */
 export const DETAILED_STACKS_MAX = 8;
 
-export const GROUP_NAMES: Readonly<Record<StackGroup | "held", string>> = {
-  failing: "failing",
-  approval: "waiting for approval",
-  held: "held",
-  progressing: "in progress",
-  waiting: "waiting for children",
-  "waiting-for-parent": "waiting for a parent",
-  observed: "only observed",
-  "on-hold": "deferred",
-  paused: "suspended or off",
-  "in-sync": "in sync",
-};
-
 /** A stack as an overview shows it. */
 export interface StackRow {
   readonly group: StackGroup;

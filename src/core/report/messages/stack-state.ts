@@ -11,8 +11,6 @@ import {
   findContestedId,
   hasSkippedChange,
   hasUpgradeHold,
-  isAllHeld,
-  isDeadlocked,
   isOpenDrift,
   isPruneHeldByUpgrade,
   isSettled,
@@ -34,6 +32,7 @@ import {
   onHoldCountsSuffix,
 } from "./incidents.ts";
 import { createObjectNamer } from "./objects.ts";
+import { findState, STATE_NAMES } from "./state-names.ts";
 
 export interface StateSummary {
   readonly text: string;
@@ -328,10 +327,13 @@ function explainUnfinishedObjects(stack: StackStatus, verdict: StackVerdict): st
   return `${describeUnfinished(stack, verdict)}, ${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedText(objects)}`;
 }
 
-function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): string {
+function describeUnfinished(stack: StackStatus, verdict: StackVerdict): string {
+  const { reasons } = verdict;
   const commit = nameChange(stack);
   if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
-  if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
+  const state = findState({ status: stack }, verdict);
+  if (state === "blocked") return `${commit} is ${STATE_NAMES[state]}`;
+  if (state === "ActionRequired") return `${commit} ${STATE_NAMES[state]}`;
   if (reasons.includes("HeldByDependencyWindow")) {
     return `${commit} waits for the window of a dependency`;
   }
@@ -341,7 +343,9 @@ function describeUnfinished(stack: StackStatus, { reasons }: StackVerdict): stri
   }
   const isIdle = reasons.includes("HeldChangeObserved") || stack.suspended?.manual === true;
   if (isIdle) return `${commit} is not rolled out`;
-  if (!isAllHeld(stack)) return `${commit} is rolling out`;
+  if (state !== "held") {
+    return `${commit} is ${state === "RollingOut" ? STATE_NAMES[state] : "not rolled out"}`;
+  }
   const unserved = withoutReady(stack.objects).find(({ blockers }) =>
     blockers.some((each) => each.reason === "NotServed" && isSelfBlocker(each)),
   );

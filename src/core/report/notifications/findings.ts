@@ -12,7 +12,8 @@ import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
-import { adviseAgainstRollback, explainFault } from "../messages/incidents.ts";
+import { explainFault } from "../messages/incidents.ts";
+import { adviseAgainstRollback } from "../steps/failures.ts";
 import { isStalled } from "../verdict/stuck-objects.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
 

@@ -1,7 +1,7 @@
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isAllHeld, withoutReady } from "../documents/status-predicates.ts";
+import { findContestedId, isAllHeld, withoutReady } from "../documents/status-predicates.ts";
 import type { StackVerdict } from "./assessment.ts";
 import { EFFECTS, type Reason } from "./effects.ts";
 import { isStalled } from "./stuck-objects.ts";
@@ -44,6 +44,11 @@ export function listConcerns(
   if (group === "observed") return [LEFT_ALONE];
   const hasUnlistedFault = status.cycles.length > 0 || status.promotion?.state === "failed";
   if (group === "approval" || hasUnlistedFault) return [PERSON];
+  // The reverts of a fight go on by themselves, but do not end it.
+  const isContested =
+    status.fights.length > 0 &&
+    findContestedId({ ...status, drift: selectRelevantDrift(status) }) !== undefined;
+  if (isContested && reasons.length > 0) return [PERSON];
   return reasons
     .filter((each, index) => index === 0 || INDEPENDENT_REASONS.has(each))
     .flatMap((reason) => {
@@ -52,6 +57,14 @@ export function listConcerns(
       if (concerns.length > 0) return concerns;
       return tone === "wait" || progress === "continues" ? AUTOMATIC : PERSON;
     });
+}
+
+/** While an object is held, a step reads as the way to end that, so only the drift of what it waits for gets one. */
+export function selectRelevantDrift({ drift, objects }: StackStatus): StackStatus["drift"] {
+  const targets = new Set(
+    withoutReady(objects).flatMap(({ blockers }) => blockers.map(({ to }) => to)),
+  );
+  return targets.size === 0 ? drift : drift.filter(({ id }) => targets.has(id));
 }
 
 type Finder = (status: StackStatus, reasons: readonly Reason[]) => readonly Concern[];

@@ -3,7 +3,7 @@ import type { Mode } from "../../model/base/mode.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { OTHER_TEAM } from "../documents/other-team.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { assess } from "./assessment.ts";
+import { assess, type StackVerdict } from "./assessment.ts";
 import { AUTOMATIC, type Concern, listConcerns, NEEDS, type Need } from "./concerns.ts";
 import { STACK_GROUPS, type StackGroup } from "./effects.ts";
 
@@ -29,11 +29,18 @@ interface Case<Stack> {
   readonly concerns: readonly Concern[];
 }
 
+/** Before its first pass, a stack is loading unless it has already failed. */
+export function isLoading(
+  { lastPassAt }: ListedStack,
+  { tone }: Pick<StackVerdict, "tone">,
+): boolean {
+  return lastPassAt === "" && tone !== "bad";
+}
+
 function examine<Stack extends ListedStack>(stack: Stack): Case<Stack> {
-  const { lastPassAt, mode, status } = stack;
+  const { mode, status } = stack;
   const verdict = assess(status, mode);
-  const isLoading = lastPassAt === "" && verdict.tone !== "bad";
-  const concerns = isLoading ? [AUTOMATIC] : listConcerns(status, verdict);
+  const concerns = isLoading(stack, verdict) ? [AUTOMATIC] : listConcerns(status, verdict);
   return { stack, name: status.name, group: verdict.group, concerns };
 }
 
@@ -72,6 +79,24 @@ export function triage<Stack extends ListedStack>(
       return { stack, need: need === "left-alone" && holdsOthersUp ? "needs-person" : need };
     })
     .toSorted(byNeed);
+}
+
+/** One stack's entry of `triage`. @param others They may include the stack, or an older status of it. */
+export function triageOne(stack: ListedStack, others: readonly ListedStack[] = []): Triaged {
+  const isSelfContained = examine(stack).concerns.length === 0;
+  const rest = isSelfContained
+    ? []
+    : others.filter(({ status }) => status.name !== stack.status.name);
+  return (
+    triage([stack, ...rest]).find((each) => each.stack === stack) ?? { stack, need: "in-sync" }
+  );
+}
+
+/** The stacks that may be the cause of this one's state, as far as its status names them. */
+export function listAwaitedStacks(status: StackStatus): readonly string[] {
+  return examine({ status }).concerns.flatMap(
+    ({ on = "" }) => /^Stack\/([a-z\d.-]+)$/.exec(on)?.[1] ?? [],
+  );
 }
 
 function byNeed(a: Pick<Triaged, "need">, b: Pick<Triaged, "need">): number {

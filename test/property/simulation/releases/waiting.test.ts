@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { listIncidentNotes, noteText } from "../../../../src/core/report/messages/incidents.ts";
 import { series } from "../../../support/agent/fake-external.ts";
+import { nextStepText } from "../../../support/documents/next-step.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import type { Behavior } from "./pod.ts";
 import { type ReleaseSettings, ReleaseWorld } from "./world.ts";
@@ -103,7 +103,7 @@ test("a release that waits for a Secret is not declared innocent", async () => {
   await world.wait(30_000);
   const [status] = world.statuses;
   expect(status.faults).toMatchObject([{ blame: "unknown" }]);
-  expect(listIncidentNotes(status).map(noteText).at(-1)).toMatch(/^create what.*lockstep rollback/);
+  expect(nextStepText(status)).toMatch(/^create what.*lockstep rollback/);
 });
 
 test("a release is not blamed for a Secret that is deleted after its pods have run with it", async () => {

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { listIncidentNotes } from "../../../../src/core/report/messages/incidents.ts";
 import { explainTriaged } from "../../../../src/core/report/messages/triage.ts";
 import { triage } from "../../../../src/core/report/verdict/triage.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";
+import { nextStepText } from "../../../support/documents/next-step.ts";
 
 /** `db` 2.0.0 crashes after 20 seconds, when `web` in the child `front` has followed it. */
 async function releaseBadDatabase(front = {}) {
@@ -49,7 +49,7 @@ test("after the rollbacks, the list has one cause, with what failed and why", as
     agent.manager.view.read().stacks.map(({ status }) => ({ status })),
   );
   expect(front).toMatchObject({ need: "affected", cause: "shop" });
-  expect(explainTriaged(shop).reasons).toContainEqual(
+  expect(explainTriaged(shop)).toContainEqual(
     expect.stringMatching(/^version 2\.0\.0 from commit \w{7} "change" failed: .*pod db-0 .*exit/),
   );
 });
@@ -69,5 +69,5 @@ test("a dependent whose stack has no automatic rollback stays, and the status sa
   await agent.wait(130);
   expect(agent.tags()).toBe("2.0.0 1.0.0 2.0.0");
   const status = agent.statusOf("shop");
-  expect(JSON.stringify(status && listIncidentNotes(status))).toContain("lockstep rollback prod");
+  expect(status && nextStepText(status)).toContain("lockstep rollback prod");
 });

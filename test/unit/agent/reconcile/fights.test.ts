@@ -3,11 +3,11 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { describeStoredDifferences } from "../../../../src/core/report/messages/differences.ts";
 import { explainAction, explainFight } from "../../../../src/core/report/messages/drift.ts";
-import { listIncidentNotes } from "../../../../src/core/report/messages/incidents.ts";
 import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { loseLease } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { nextStepText } from "../../../support/documents/next-step.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
@@ -196,12 +196,12 @@ test("a contested value is called reverted only while it is not live", async () 
 
 test("a fight gives a next step and a reason only while its value is live", async () => {
   const fake = await openContested();
-  expect(listIncidentNotes(fake.reconciler.status)).toHaveLength(1);
+  expect(nextStepText(fake.reconciler.status)).toMatch(/^stop the other client/);
 
   await fake.clock.advance(MINUTE_MS);
   const reverted = await reconcile(fake);
   expect(reverted).toMatchObject({ inSync: true, fights: [{ contested: true }] });
-  expect(listIncidentNotes(reverted)).toEqual([]);
+  expect(nextStepText(reverted)).toBe("");
 
   const problems = [{ where: "b.yaml", what: "invalid" }];
   expect(assess({ ...reverted, inSync: false, problems }).reasons).not.toContain("Drifted");

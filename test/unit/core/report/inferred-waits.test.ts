@@ -5,7 +5,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
 import type { BlockerStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { explainHeld } from "../../../../src/core/report/messages/blockers.ts";
-import { adviseOnHeldCallers } from "../../../../src/core/report/messages/calls.ts";
+import { adviseOnHolds } from "../../../../src/core/report/steps/holds.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -42,7 +42,7 @@ test.each([
   ["RollingOut", undefined],
 ])("the advice for a caller whose callee is %s", (reason, advice) => {
   const web = objectStatus(WEB, { phase: "DelayingChanges", blockers: [wait({ reason })] });
-  expect(adviseOnHeldCallers(stackStatus({ objects: [web] }))).toEqual(advice);
+  expect(adviseOnHolds(stackStatus({ objects: [web] }))?.parts).toEqual(advice);
 });
 
 const TOGETHER = { calls: [{ to: API, origin: ORIGIN, together: true }] } as const;

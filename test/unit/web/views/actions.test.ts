@@ -213,8 +213,8 @@ test("no approval is offered while the newest commit is invalid", () => {
   expect(render(status, {}).text).not.toContain("lockstep sync");
 });
 
-test.each(["", "c1"])("an empty manual stack at '%s' promises no automatic sync", (revision) => {
-  const { text } = render({ objects: [], revision, tip: "c1" }, { isManual: true });
+test("an empty manual stack promises no automatic sync", () => {
+  const { text } = render({ objects: [], revision: "c1", tip: "c1" }, { isManual: true });
   expect(text).toContain("it after an approval");
 });
 

@@ -133,7 +133,7 @@ test("a stack without objects says why it has none", () => {
     "No objects",
     "Commit 1a2b3c4 has no manifests. Add a YAML file, commit it and push it to branch main; Lockstep applies it automatically.",
     "No active revision yet",
-    "The latest commit is not applied because of the errors above. Push a fix, and Lockstep syncs it automatically.",
+    "The latest commit is not applied because of the errors above.",
   ]);
 });
 

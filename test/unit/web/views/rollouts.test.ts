@@ -101,7 +101,7 @@ test("stored text and addresses cannot add markup or scripts", () => {
 test("the page explains a rollback, a window and a hot-fix, and links their pull requests", () => {
   const [incidents] = withClass(renderStackPage(rolledBackPage()), "incidents");
   const labels = pageLines(incidents).map((line) => line.split(" ")[0]);
-  expect(labels).toEqual(["Rollback", "Window", "Hot-fix", "Revert"]);
+  expect(labels).toEqual(["Rollback", "Window", "Hot-fix", "Revert", "Next"]);
   expect(linkTargets(incidents)).toEqual(["https://git.example/pulls/7", `${REPOSITORY}/pull/413`]);
 });
 

@@ -70,7 +70,7 @@ test.each(["1.1.0", "1.0.0"])(
     await agent.wait();
     expect(agent.statusOf("web")?.rollback?.since).toBe(since);
     expect(agent.notes()).toContain(
-      `it ends when Git changes StatefulSet/web/mill. Commit ${bump.slice(0, 7)} waits until then. To deploy the undone change again, run lockstep resume web`,
+      `It ends when Git changes StatefulSet/web/mill. Commit ${bump.slice(0, 7)} waits until then. To deploy the undone change again, run lockstep resume web`,
     );
     await agent.deploy(tags({ mill }));
     expect(agent.running()).toBe(`${mill} 1.2.0`);

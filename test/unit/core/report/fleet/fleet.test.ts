@@ -53,7 +53,7 @@ test("problems come first, and a bad report affects only its cluster's column", 
 test("a stack that waits for approval says so", () => {
   const waiting = { verdict: "on-hold", approval: true };
   const [problems] = textsOf(fleetOf([statusFile("east", NEW, {}, [waiting])]));
-  expect(problems[1]).toContain("web | waiting for approval | east");
+  expect(problems[1]).toContain("web | waits for approval | east");
 });
 
 test("a finished Job is not waiting for its version", () => {

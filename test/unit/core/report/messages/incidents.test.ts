@@ -19,6 +19,7 @@ import {
   ROLLBACK,
   WINDOW,
 } from "../../../../support/documents/incidents.ts";
+import { nextStepText } from "../../../../support/documents/next-step.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -176,11 +177,10 @@ test("the notes of a rollback, a window and a hot-fix say why, until when, and w
 });
 
 test("a stall names the next step, unless the stack is already rolling back", () => {
-  expect(listIncidentNotes(shop({ objects: [stalled] })).map(noteText)).toEqual([
+  expect(nextStepText(shop({ objects: [stalled] }))).toBe(
     "push a fix, or roll back with lockstep rollback shop",
-  ]);
-  // The only note is that of the rollback.
-  expect(listIncidentNotes({ ...rolledBack, objects: [stalled] })).toHaveLength(1);
+  );
+  expect(nextStepText({ ...rolledBack, objects: [stalled] })).not.toContain("roll back");
 });
 
 describe("commit statuses", () => {

@@ -4,6 +4,7 @@ import type { StackStatus } from "../../../../../src/core/report/documents/statu
 import { explainTriaged } from "../../../../../src/core/report/messages/triage.ts";
 import { triage } from "../../../../../src/core/report/verdict/triage.ts";
 import { ROLLBACK, WINDOW } from "../../../../support/documents/incidents.ts";
+import { nextStepText } from "../../../../support/documents/next-step.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -150,7 +151,7 @@ test.each<readonly [Fields, string]>([
   [upAgain(1_000), "its pods are ready again"],
   [{ unobserved: true, watch: { state: "watched" } }, "a new leader is about to check it"],
 ])("what is handled automatically says when (%#)", (web, expected) => {
-  expect(explainTriaged(run({ web })[0]).next?.[0]).toContain(expected);
+  expect(nextStepText(stackStatus(web))).toContain(expected);
 });
 
 test.each<readonly [string, Fields]>([
@@ -162,10 +163,10 @@ test.each<readonly [string, Fields]>([
 
 test("a row that needs nobody does not ask for a person", () => {
   const [row] = run({ web: stalled("web", { recoveredAt: AT, needsPerson: true }) });
-  expect(explainTriaged(row).reasons.join()).not.toContain("must look");
+  expect(explainTriaged(row).join()).not.toContain("must look");
 });
 
 test("what fails during a rollback comes before its fix", () => {
-  const [row] = run({ web: { ...stalled("web"), rollback: ROLLBACK } });
-  expect(explainTriaged(row).next?.[0]).toContain(`Events of ${idOf("web")}`);
+  const status = stackStatus({ ...stalled("web"), rollback: ROLLBACK });
+  expect(nextStepText(status)).toContain(`Events of ${idOf("web")}`);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import { nextStepText } from "../../../../support/documents/next-step.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -105,7 +106,7 @@ test.each([
   ["observed drift", { drift: [OBSERVED] }, "to keep the edit, make it in Git"],
   ["a held prune", { orphans: [ORPHAN] }, "revert the commit"],
 ])("the next step fits %s", (_title, fields, advice) => {
-  expect(listIncidentNotes(stackStatus(fields)).map(noteText)[0]).toContain(advice);
+  expect(nextStepText(stackStatus(fields))).toContain(advice);
 });
 
 test("a child that follows its parent's rollback is told that its own commit ends it there", () => {
@@ -154,7 +155,7 @@ test.each([
   ["a range that the next version meets", gated("2.0.0"), /range/],
   ["the log of a hook twice", { objects: [HOOK] }, /kubectl logs.*kubectl logs/],
 ])("the next step does not name %s", (_title, fields, advice) => {
-  expect(listIncidentNotes(stackStatus(fields)).map(noteText).join(" ")).not.toMatch(advice);
+  expect(nextStepText(stackStatus(fields))).not.toMatch(advice);
 });
 
 test.each([
