@@ -96,6 +96,21 @@ test("graph shows what depends on what, among the team's stacks", async () => {
   expect(stdout + (await run("graph web -o json")).stdout).not.toMatch(/payroll|prod/);
 });
 
+test.each([
+  ["mail", "mail"],
+  ["payroll", "db"],
+])("status of the third stack in a chain from %s points to %s", async (first, cause) => {
+  const agent = await runParent({
+    ...child(first),
+    ...child("db", { dependsOn: [first] }),
+    ...child("web", { dependsOn: ["db"] }),
+    [`${first}/invalid.yaml`]: "kind: [",
+  });
+  const { stdout } = await (await connect(agent)).run("status web");
+  expect(stdout).toContain(`next: See stack ${cause}, which is the cause.`);
+  expect(stdout).not.toContain("payroll");
+});
+
 test("the advised sync --prune deletes the orphan of a manual Application", async () => {
   const agent = await runArgoParent({
     "clusters/prod/web.yaml": application("web", { syncPolicy: {} }),
