@@ -393,7 +393,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
-  const reconciler = new Reconciler({ ...setup, isDeclaredAlike: preview.isDeclaredAlike }, others);
+  const reconciler = new Reconciler(setup, others);
   const { previews } = stack;
   const openPreviews =
     previews && (() => new PreviewPublisher(reconciler, openPreviewPorts(request, previews)));

@@ -1,3 +1,4 @@
+import { listTouchedChildren } from "../../core/changes/declaring.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { StackTree } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
@@ -62,8 +63,13 @@ export function findUntouched(
 ): ReadonlyMap<string, string> {
   const untouched = new Map<string, string>();
   const record = family.recordOf(parent);
+  // One commit of a push may undo another, and the child's log must have both.
+  const touched = listTouchedChildren(
+    family.running(parent)?.source.changes.log,
+    changes?.commit ?? "",
+  );
   for (const { name, children } of listFollowers(parent, family)) {
-    const child = family.running(name);
+    const child = touched.has(name) ? undefined : family.running(name);
     if (child === undefined || changes === undefined || needsCommit(child, changes)) continue;
     // The changes are those since the parent's commit, which a released child has left.
     const commit = record.released.has(name)

@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import { declarationsByName } from "../../core/changes/content.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { pathsInDeclaration } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
@@ -8,7 +9,6 @@ import type { ChangedStacks } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions } from "../source/comparer.ts";
-import { declarationsByName } from "../source/revision-content.ts";
 import { type StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 

@@ -113,7 +113,7 @@ export class FamilyMember {
    */
   async readEarlierConfirmations({ active, orphans, revision }: Plan): Promise<boolean> {
     const { lookup, setup, stack } = this.#deps;
-    const { desired, loader, target } = stack.source;
+    const { desired, target } = stack.source;
     const { name, parent } = setup.config;
     const mayAwaitHooks =
       parent?.isRemoved === true && orphans.some(({ action }) => action !== "prune");
@@ -127,8 +127,7 @@ export class FamilyMember {
       // A branch that is reset to a confirmed commit needs a new confirmation.
       return [confirmedPrune, earlierConfirmedPrune === source?.tip ? "" : earlierConfirmedPrune];
     });
-    const found = await stack.source.pins.unchanged.find(
-      { commit: revision, content: loader.digestContent(desired) },
+    const found = (await stack.source.pins.unchanged.list(revision)).filter(
       ({ id, message }, index, all) =>
         commands.includes(id) ||
         (message.toLowerCase().includes(PRUNE_TRAILER.toLowerCase()) &&

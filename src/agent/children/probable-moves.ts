@@ -100,10 +100,11 @@ export function findProbableMove(
 
 /** The time between the commit that dropped the data and the arrival of `child`; 0 if it is unknown. */
 function measureGapMs(old: StackConfig, child: StackConfig, lookup: StackLookup): number {
-  const [drop, change] = [old, child].map(({ name }) => lookup.running(name)?.rollouts.lastChange);
-  if (drop?.commit === undefined || drop.commit === change?.commit) return 0;
-  const addedAt = createdAt(lookup.stateConfigMapOf(child.name) ?? {}) || change?.status?.seenAt;
-  const gapMs = Date.parse(addedAt ?? "") - Date.parse(drop.status?.seenAt ?? "") || 0;
+  const [drop, change] = [old, child].map(({ name }) => lookup.running(name)?.source);
+  if (drop?.changedBy === undefined || drop.changedBy === change?.changedBy) return 0;
+  const addedAt =
+    createdAt(lookup.stateConfigMapOf(child.name) ?? {}) || change?.changes.lastChange?.seenAt;
+  const gapMs = Date.parse(addedAt ?? "") - Date.parse(drop.changes.lastChange?.seenAt ?? "") || 0;
   // A stack that is still in Git may have dropped the data before its last change.
   return old.parent?.isRemoved === true ? Math.abs(gapMs) : Math.max(0, gapMs);
 }

@@ -121,13 +121,16 @@ function isMoveOfOther({ objects }: StackStatus, { name }: StackConfig): boolean
 
 /** Whether Git had a child as it is now before the commit that removed another. */
 function predatesRemoval(
-  { rollouts: { lastChange } }: RunningStack,
-  { rollouts: { lastChange: removal } }: RunningStack,
+  { source }: RunningStack,
+  { source: removal }: RunningStack,
   { parent }: StackConfig,
 ): boolean {
-  if (parent?.isRemoved !== true || lastChange.commit === undefined) return false;
-  const isOtherCommit = removal.commit !== undefined && removal.commit !== lastChange.commit;
-  return isOtherCommit && (lastChange.status?.seenAt ?? "") < (removal.status?.seenAt ?? "");
+  if (parent?.isRemoved !== true || source.changedBy === undefined) return false;
+  const isOtherCommit = removal.changedBy !== undefined && removal.changedBy !== source.changedBy;
+  return (
+    isOtherCommit &&
+    (source.changes.lastChange?.seenAt ?? "") < (removal.changes.lastChange?.seenAt ?? "")
+  );
 }
 
 /** The stack's own prunes do not count, so two stacks that exchange workloads do not wait for each other. */

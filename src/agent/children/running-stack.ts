@@ -66,10 +66,6 @@ export interface RunningStack {
     readonly records: readonly RolloutRecord[];
     /** With the releases of another tool. */
     readonly history: readonly RolloutRecord[];
-    readonly lastChange: {
-      readonly commit: string | undefined;
-      readonly status: StackStatus["lastChange"];
-    };
   };
   /** Set for a set that lists pull requests. See `EnvironmentSet`. */
   readonly environments?:

@@ -194,8 +194,7 @@ export async function readChanges(stack: Reconciler): Promise<ChangedStack> {
   if (stored.tip === source.tip) return stored;
   await stack.restore();
   await source.activate();
-  await rollouts.namedChanges.update();
-  return rollouts.namedChanges.addTo(stored);
+  return rollouts.withChanges(stored);
 }
 
 /**
@@ -207,7 +206,7 @@ export async function readChanges(stack: Reconciler): Promise<ChangedStack> {
 export async function isTipReviewed(stack: Reconciler, reviewed: string): Promise<boolean> {
   const { setup, source, state } = stack;
   if (source.tip.startsWith(reviewed)) return true;
-  if (source.pins.unchanged.isAlone && (await findUnchangedSince(stack, reviewed))) return true;
+  if (await findUnchangedSince(stack, reviewed)) return true;
   const { approval, revision = "" } = (await state.readStatus()) ?? {};
   if (!revision.startsWith(reviewed) || declaresChildren(setup.config)) return false;
   await source.activate();

@@ -107,8 +107,9 @@ export async function findWindowMessage({ setup, source }: Reconciler): Promise<
   if (!active || !parent || windows.length === 0 || declaresChildren(setup.config)) {
     return active?.message ?? "";
   }
-  const at = { commit: active.desired.revision, content: loader.digestContent(active.desired) };
-  return ((await pins.unchanged.findWindowOverride(at)) ?? active).message;
+  const content = loader.digestContent(active.desired);
+  return ((await pins.unchanged.findWindowOverride(active.desired.revision, content)) ?? active)
+    .message;
 }
 
 function assumeFamily(

@@ -34,7 +34,7 @@ export function listChildRollouts(
       followsRollback: followsRollback(config, status, record),
       isTipForChildren: child?.source.isTipForChildren,
       state: registry.children.stateOf(name, status),
-      changedBy: child?.rollouts.lastChange.commit,
+      changedBy: child?.source.changedBy,
       records,
       parentRecords,
       children,
@@ -54,7 +54,7 @@ function followsRollback(
 function statusOf(child: RegisteredStack, hasListedChildren: boolean): StackStatus | undefined {
   const status = child.state.current && currentStatusOf(child);
   // While the tip is rendered, the status may still have the errors of the commit before it.
-  if (status?.reconciling && child.rollouts.lastChange.commit === undefined) return undefined;
+  if (status?.reconciling && child.source.changedBy === undefined) return undefined;
   if (status === undefined || !hasListedChildren) return status;
   return withChildren(
     { ...child.ownStatus, ...(status.removed && { removed: true }) },

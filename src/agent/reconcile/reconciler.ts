@@ -356,6 +356,7 @@ export class Reconciler {
     const status = await this.state.readStatus();
     const stored = await this.state.read();
     const { content, live } = stored;
+    await this.source.changes.restore();
     if (status !== undefined) this.#status.restore(status);
     this.#restoredInSyncAt = status?.inSync === true ? status.revision : undefined;
     this.planning.restore(status, content, live && findWriteTime(live));
@@ -461,8 +462,6 @@ export class Reconciler {
     for (let attempt = 1; ; attempt += 1) {
       await source.activate();
       if (mayWrite && (await source.reviewRollback())) await source.activate();
-      await this.rollouts.lastChange.update();
-      await this.rollouts.namedChanges.update();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
         mayWrite: mayWrite && state.allowsReverts,

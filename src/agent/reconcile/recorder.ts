@@ -43,7 +43,7 @@ const CONTESTED_MAX = 20;
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly queue: Pick<WorkQueue, "isIdle" | "requestPass">;
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "pins" | "verifiedRepository">;
+  readonly source: Pick<SourceTracker, "changes" | "pins" | "verifiedRepository">;
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
@@ -221,6 +221,7 @@ export class Recorder {
     const changesAtStoredCommit = {
       ...changes,
       revision,
+      changes: this.#deps.source.changes.textIfChanged(stored.changes),
       status: renderStatusText(this.#deps.setup.mask.apply(atCommit(status, revision))),
     };
     return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
@@ -244,6 +245,7 @@ export class Recorder {
       podChanges: this.#deps.planning.history.podChangesToStore(),
       receipts: this.#deps.planning.receipts.text,
       edits: this.#deps.edits.textToStore,
+      changes: this.#deps.source.changes.text ?? stored.changes,
       announced: this.#deps.announcer.textToStore(stored),
       ...(notifier?.fieldsToStore ?? { notified: "" }),
       rollouts: this.#deps.rollouts.historyToStore(stored),

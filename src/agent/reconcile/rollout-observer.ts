@@ -22,6 +22,7 @@ import { assessPrimary } from "../../core/rollout/owned/primary.ts";
 import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
 import { CheckRunner } from "../analysis/check-runner.ts";
+import type { ChangeTracker } from "../changes/tracker.ts";
 import { isAwaitingPromotion } from "../publish/promotion/awaited.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -35,6 +36,7 @@ const RESULTS_MAX = 100;
 export interface ObserverDeps {
   readonly setup: StackSetup;
   readonly registry: StackRegistry;
+  readonly source: { readonly changes: Pick<ChangeTracker, "log"> };
   readonly queue: Pick<WorkQueue, "requestPass">;
 }
 
@@ -96,6 +98,7 @@ export class RolloutObserver {
       nowMs: setup.ports.clock.now(),
       rules,
       status,
+      log: this.#deps.source.changes.log,
       notable,
       unproven: new Set(unproven.map(({ ref }) => objectKey(ref.id))),
       rolloutOf: (id) => rollouts.get(id),

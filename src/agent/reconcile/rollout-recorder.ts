@@ -1,3 +1,5 @@
+import { digestDeclarations, mayContainSecret } from "../../core/changes/content.ts";
+import { describeRolloutChange, withChanges } from "../../core/changes/status-fields.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
@@ -60,16 +62,14 @@ import {
   isRolloutOf,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
+import { withUndone } from "../../core/report/history/undone.ts";
 import { addWellRuns } from "../../core/report/history/well-runs.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
-import { digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { listChildRollouts } from "./child-rollouts.ts";
 import { ChildrenOnlyRecorder } from "./children-only-recorder.ts";
-import { LastChange } from "./last-change.ts";
-import { NamedChanges } from "./named-changes.ts";
 import { ObservedRecorder } from "./observed-recorder.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StateAge } from "./planning/state-age.ts";
@@ -102,8 +102,6 @@ interface Deps extends ObserverDeps {
  * status write.
  */
 export class RolloutRecorder {
-  readonly lastChange: LastChange;
-  readonly namedChanges: NamedChanges;
   #retryAtMs = 0;
   readonly #deps: Deps;
   readonly #observed: ObservedRecorder;
@@ -119,8 +117,6 @@ export class RolloutRecorder {
 
   constructor(deps: Deps) {
     this.#deps = deps;
-    this.lastChange = new LastChange(deps);
-    this.namedChanges = new NamedChanges(deps, () => this.records);
     this.#observer = new RolloutObserver(deps, () => this.records[0]);
     this.#childrenOnly = new ChildrenOnlyRecorder(deps, {
       history: () => withChildrenOnly(this.records, deps.state.current?.content.childRollouts),
@@ -179,9 +175,15 @@ export class RolloutRecorder {
     return this.#unstored?.base === rollouts ? this.#unstored.text : rollouts;
   }
 
+  /** Adds the commits that a status names. */
+  withChanges(status: StackStatus): StackStatus {
+    const { setup, source } = this.#deps;
+    const history = { log: source.changes.log, records: this.records };
+    const named = withChanges(status, history, declaresChildren(setup.config));
+    return withUndone(named, history.records, source.pins.requestedRollback);
+  }
+
   restore(status: StackStatus | undefined): void {
-    this.lastChange.restore(status);
-    this.namedChanges.restore(status);
     this.#rolledOutCommit = status && status.rollout === "complete" ? status.revision : "";
   }
 
@@ -456,13 +458,13 @@ export class RolloutRecorder {
    * A commit that only confirms them thus begins no rollout of the parent.
    */
   #withRemoval(origin: RolloutOrigin, plan: PlannedPass["plan"]): RolloutOrigin {
-    const { setup, state } = this.#deps;
+    const { setup, source, state } = this.#deps;
     const { parent } = setup.config;
     if (parent?.sharesCommit !== true || origin.trigger !== "commit" || !onlyPrunes(plan)) {
       return origin;
     }
     const records = state.ancestorHistories.at(-1) ?? [];
-    const removal = findRolloutForCommit(records, this.lastChange.commit);
+    const removal = findRolloutForCommit(records, source.changedBy);
     // The end of the parent's rollback needs a record of its own.
     return removal && records[0]?.trigger !== "rollback"
       ? { ...origin, removedBy: removal.commit }
@@ -547,7 +549,10 @@ export class RolloutRecorder {
             };
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
-    const change = await this.namedChanges.describeRollout(origin);
+    const change = describeRolloutChange(
+      { log: source.changes.log, records: this.records },
+      origin,
+    );
     const { failure } = this.#deps.state.current?.content ?? {};
     const resumed = await findResumedChange(records, origin, source.pins.comparer, failure);
     const details = {

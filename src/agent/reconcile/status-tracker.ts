@@ -34,6 +34,7 @@ import { findUnenforcedFights } from "../../core/report/status/waits.ts";
 import { assess, type StackVerdict, withVerdict } from "../../core/report/verdict/assessment.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { findLastOwnChange } from "../changes/own-change.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackEditLog } from "../edits/stack-edit-log.ts";
@@ -59,7 +60,7 @@ interface Deps {
   readonly projectHold: { readonly mayBeWidened: boolean };
   readonly state: Pick<
     InheritingStateStore,
-    "current" | "suspension" | "awaitsSync" | "needsApproval"
+    "allowsWrites" | "current" | "suspension" | "awaitsSync" | "needsApproval"
   >;
   readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
@@ -71,10 +72,7 @@ interface Deps {
     "history" | "hasSlowObjects" | "otherAgent" | "overrideWarnings"
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
-  readonly rollouts: Pick<
-    RolloutRecorder,
-    "lastChange" | "namedChanges" | "records" | "withManualRepairs"
-  >;
+  readonly rollouts: Pick<RolloutRecorder, "records" | "withChanges" | "withManualRepairs">;
   readonly readers: Pick<RolloutReaders, "failures" | "helmRecords" | "promoter" | "pullRequests">;
 }
 
@@ -84,7 +82,7 @@ interface Deps {
  */
 export class StatusTracker {
   readonly #deps: Deps;
-  readonly #children: Pick<ChildStacks, "feedOf" | "findRemovalHold" | "summarize">;
+  readonly #children: Pick<ChildStacks, "feedOf" | "findRemovalHold" | "summarize" | "tree">;
   readonly #createSummarizer: () => Pick<StatusSummarizer, "summarize">;
   #own: StackStatus;
   /**
@@ -99,7 +97,7 @@ export class StatusTracker {
 
   constructor(
     deps: Deps,
-    children: Pick<ChildStacks, "feedOf" | "findRemovalHold" | "summarize">,
+    children: Pick<ChildStacks, "feedOf" | "findRemovalHold" | "summarize" | "tree">,
     summarizer?: Pick<StatusSummarizer, "summarize">,
   ) {
     this.#createSummarizer = () => summarizer ?? new StatusSummarizer();
@@ -157,7 +155,7 @@ export class StatusTracker {
     const withActions = Object.keys(additions).length === 0 ? own : { ...own, ...additions };
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
-    const lastChange = this.#deps.rollouts.lastChange.status;
+    const { lastChange } = this.#deps.source.changes;
     const statusWithParent =
       parent === undefined
         ? withActions
@@ -231,10 +229,7 @@ export class StatusTracker {
       ...(keepsSuspension && { suspended }),
       ...(keepsSuspension && approval && { approval }),
     });
-    const next = withVerdict(
-      rollouts.namedChanges.addTo({ ...lastKnownWithPins, ...details }),
-      false,
-    );
+    const next = withVerdict(rollouts.withChanges({ ...lastKnownWithPins, ...details }), false);
     this.#own = reuseIfEqual(
       this.#own,
       state.current === undefined
@@ -350,7 +345,7 @@ export class StatusTracker {
     };
     const hasCompleteLists = staleWarnings.length + orphanWarnings.length === 0;
     const isVerified = status.inSync && hasCompleteLists && this.#isUpToDate(plan.revision);
-    this.#own = reuseIfEqual(this.#own, withVerdict(rollouts.namedChanges.addTo(next), isVerified));
+    this.#own = reuseIfEqual(this.#own, withVerdict(rollouts.withChanges(next), isVerified));
     this.#updateWithFamily();
     return summary;
   }
@@ -383,7 +378,11 @@ export class StatusTracker {
     StackStatus,
     "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange" | "cleared" | "pods"
   > {
-    const { own: lastOwnChange } = this.#deps.rollouts.lastChange;
+    const lastOwnChange = findLastOwnChange(
+      this.#deps,
+      this.#own.lastOwnChange,
+      this.#children.tree,
+    );
     const { status: cleared } = this.#deps.cleared;
     const { rules, workingSet } = this.#deps.setup;
     return {

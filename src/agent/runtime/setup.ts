@@ -158,8 +158,6 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
   readonly isUnmerged?: boolean;
   /** In a preview: what the other stacks under the same top-level stack would prune. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
-  /** For a command that opens a child alone: whether a commit of the top-level stack gives it the same settings. */
-  readonly isDeclaredAlike?: ((child: StackConfig, commit: string) => Promise<boolean>) | undefined;
   /** In a preview: another stack's content after the merge, if it is known without a render. */
   readonly mergedCheckoutOf?: (
     stack: StackConfig,

@@ -1,4 +1,9 @@
 import { LRUCache } from "lru-cache";
+import {
+  findChildrenWithChangedDeclaration,
+  haveSameContent,
+  haveSameObjects,
+} from "../../core/changes/content.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import {
@@ -12,11 +17,6 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
-import {
-  findChildrenWithChangedDeclaration,
-  haveSameContent,
-  haveSameObjects,
-} from "./revision-content.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 
 /** How long to wait before a failed comparison is repeated. */

@@ -13,6 +13,7 @@ import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core
 import { inheritRollback } from "../../core/target/inheritance.ts";
 import type { TargetNeed } from "../../core/target/target.ts";
 import { NOTICE } from "../../ports/log-port.ts";
+import type { UnchangedCommits } from "../changes/unchanged-commits.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -33,7 +34,6 @@ import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import type { RevisionRestorer } from "./revision-restorer.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
-import type { UnchangedCommits } from "./unchanged-commits.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow, findClosedWindow, isClosedNow } from "./window-hold.ts";
 

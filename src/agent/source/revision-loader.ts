@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { createContentDigest } from "../../core/changes/content.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { type ResolvedInput, unpinnedKeyOf } from "../../core/manifests/render/unpinned.ts";
@@ -15,14 +16,15 @@ import {
   findRecordedEntry,
   type RolloutHistory,
 } from "../../core/target/stored-revisions.ts";
+import type { StoredRevision } from "../revisions/restoration.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Checkout } from "./checkout.ts";
 import { findFallbackInputs, mayRunLastGood } from "./fallback.ts";
+import type { Inputs } from "./input-history.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { type LoadedRevision, type LoadResult, locationOf } from "./revision.ts";
-import { createContentDigest } from "./revision-content.ts";
 import type { Restored, RevisionRestorer } from "./revision-restorer.ts";
 
 interface Deps {
@@ -190,14 +192,18 @@ export class RevisionLoader {
 
   /** A stored checkout to compare a new one with. A chart has none: its output depends on the Helm revision. */
   async readToCompare(at: CommitWithInputs): Promise<Checkout | undefined> {
+    const stored = await this.readStored(at);
+    return stored?.inputs.release ? undefined : stored?.checkout;
+  }
+
+  async readStored(at: CommitWithInputs): Promise<StoredRevision<Inputs> | undefined> {
     const { restorer } = this.#deps;
     const entries = await restorer.list();
     // A revision has no id of inputs if it depends on none.
     const entry =
       findEntry(entries, at, this.history) ??
       findEntry(entries, { commit: at.commit }, this.history);
-    const stored = entry && (await restorer.read(entry));
-    return stored?.inputs.release ? undefined : stored?.checkout;
+    return entry && restorer.read(entry);
   }
 
   /** The declarations of an earlier revision. `undefined` while it can be neither restored nor rendered. */

@@ -136,6 +136,19 @@ export class TipTracker {
     return isRendered ? newest : undefined;
   }
 
+  /** What the tip renders to, or why it does not. `undefined` while that is not known. */
+  get result():
+    | LoadedRevision
+    | Pick<RejectedTip, "declarations" | "problems" | "readable">
+    | undefined {
+    const { commit, rendered } = this;
+    if (commit === "" || this.#backgroundRender !== undefined) return undefined;
+    if (this.#isRejected) return this.#rejected ?? { problems: this.problems };
+    const error = commit === this.#unreadableCommit && this.#deps.errors.get("source");
+    if (error) return { problems: [{ where: "source", what: error.message, expected: "" }] };
+    return rendered?.isSubstitute ? undefined : rendered;
+  }
+
   forgetRevisions(): void {
     this.newest = undefined;
     this.#rejected = undefined;

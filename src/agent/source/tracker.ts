@@ -1,3 +1,4 @@
+import { contentIdOf } from "../../core/changes/content.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
 import { hasGeneratedFields } from "../../core/manifests/inputs/render-digest.ts";
@@ -14,12 +15,12 @@ import {
   type Target,
   type TargetNeed,
 } from "../../core/target/target.ts";
+import { type ChangeFamily, ChangeTracker } from "../changes/tracker.ts";
 import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
 import type { StateStore } from "../state/store.ts";
-import { digestApprovedContent } from "./approved-content.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
 import { EarlierManifests } from "./earlier-manifests.ts";
@@ -59,6 +60,7 @@ export interface SourceLink
 interface Deps extends PinDeps, TipDeps, SourceLink {
   readonly queue: TipDeps["queue"];
   readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite" | "isProvisional">;
+  readonly changeFamily: ChangeFamily;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
@@ -72,6 +74,7 @@ type Facts = ActivationFacts<LoadedRevision>;
 export class SourceTracker {
   readonly inputs: StackInputs;
   readonly chart: ChartTracker;
+  readonly changes: ChangeTracker;
   readonly pins: Pins;
   readonly held: HeldDeclarations;
   readonly loader: RevisionLoader;
@@ -145,6 +148,13 @@ export class SourceTracker {
     this.earlierManifests = new EarlierManifests(setup, { ...base, state });
     this.#logins = new LoginRetention(setup, { ...deps, inputs });
     this.chart = new ChartTracker(setup, deps);
+    this.changes = new ChangeTracker(setup, {
+      state,
+      inputs,
+      loader,
+      renderer,
+      family: deps.changeFamily,
+    });
     this.pins = new Pins(setup, deps, { inputs, renderer, loader, restorer });
     this.held = new HeldDeclarations(setup, { state, loader });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
@@ -189,10 +199,15 @@ export class SourceTracker {
     return this.active?.desired;
   }
 
-  /** The digest by which an approval names the active revision. */
+  /** The id of the active revision's content, by which an approval or a form names it. */
   get contentKey(): string | undefined {
     const { config, ports, workingSet } = this.#setup;
-    return this.active && workingSet.call(digestApprovedContent, this.active, config, ports.digest);
+    return this.active && workingSet.call(contentIdOf, this.active, config, ports.digest);
+  }
+
+  /** For a child: the commit of its parent that last changed it. `undefined` until its tip has been examined. */
+  get changedBy(): string | undefined {
+    return this.changes.hasExamined(this.tip) ? this.changes.lastChange?.commit : undefined;
   }
 
   /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */
@@ -443,6 +458,7 @@ export class SourceTracker {
     if (this.#allowsUnpinned && tip.rendered === undefined && (await this.#refreshInputs())) {
       await tip.load({ isForced: false, isIdle: false });
     }
+    await this.changes.update(tip.commit, tip.result);
     let facts = await this.#gatherFacts(!mustRecheckScopes);
     if (wasPinned && findPin(facts) === undefined) {
       facts = await this.#leavePin(facts, !mustRecheckScopes);
@@ -476,6 +492,7 @@ export class SourceTracker {
     tip.newest = activeOf(this.#facts);
     await tip.load({ isForced: true, isIdle: tip.newest === undefined });
     if (tip.newest === undefined) await tip.loadLastGood();
+    await this.changes.update(tip.commit, tip.result);
     // The tip may have moved meanwhile, and the windows have not judged that commit.
     const hasMoved = tip.isNewestTip && tip.commit !== facts.newest?.commit;
     return hasMoved ? this.#gatherFacts(mayReuse) : facts;

@@ -1,4 +1,9 @@
 import { dequal } from "dequal";
+import {
+  findChildrenWithChangedDeclaration,
+  manifestsByKey,
+  pairChangedManifests,
+} from "../../core/changes/content.ts";
 import { findReinstallTime } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import {
@@ -30,11 +35,6 @@ import type { Checkout } from "./checkout.ts";
 import type { Comparer } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 import type { LoadedRevision } from "./revision.ts";
-import {
-  findChildrenWithChangedDeclaration,
-  listChangedObjects,
-  manifestsByKey,
-} from "./revision-content.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import type { RevisionRestorer } from "./revision-restorer.ts";
 
@@ -307,7 +307,7 @@ export class UpgradeHold {
       : [await this.#render(before), await this.#render(after)];
     if (a === "unknown" || b === "unknown") return "unknown";
     if (a === undefined || b === undefined) return "all";
-    const changed = listChangedObjects(a, b);
+    const changed = pairChangedManifests(a, b).map(([key]) => key);
     return changed.length === 0 ? [] : [...changed, ...listHooks(b.desired.manifests)];
   }
 

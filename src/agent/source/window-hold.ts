@@ -17,12 +17,12 @@ import type {
   WindowDecision,
 } from "../../core/target/facts.ts";
 import { isCommitBehindTip } from "../../core/target/inheritance.ts";
+import type { UnchangedCommits } from "../changes/unchanged-commits.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type Comparer, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 import type { ReleasedChildren } from "./released-children.ts";
-import type { UnchangedCommits } from "./unchanged-commits.ts";
 
 interface Deps {
   readonly unchanged: UnchangedCommits;
@@ -146,7 +146,7 @@ async function hasEarlierOverride(
   { comparer, setup: { config }, unchanged }: Deps,
 ): Promise<boolean> {
   const content = candidate.contentDigest();
-  const found = await unchanged.findWindowOverride({ commit: candidate.commit, content });
+  const found = await unchanged.findWindowOverride(candidate.commit, content);
   if (found === undefined) return false;
   if (!declaresChildren(config)) return true;
   const before = { commit: found.id, inputs: candidate.inputs };

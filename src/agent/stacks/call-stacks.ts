@@ -205,8 +205,8 @@ export class CallStacks {
     { plan }: Read,
   ): ForeignPodChange | undefined {
     if (local === undefined) return plan && findUnfinishedPodChange(plan.status, key, plan);
-    const { ownStatus, rollouts, source } = local;
-    const lastChange = rollouts.lastChange.status;
+    const { ownStatus, source } = local;
+    const { lastChange } = source.changes;
     const status = { ...ownStatus, ...(lastChange && { lastChange }) };
     const { rollback } = source.target.status ?? {};
     // A pinned stack without its tip may have any change, and a guess must not hold.

@@ -1,3 +1,4 @@
+import { digestDeclarations } from "../../core/changes/content.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
@@ -5,7 +6,6 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { readChanges } from "../children/affected-children.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { digestDeclarations } from "../source/revision-content.ts";
 import type { StackRegistry } from "./registry.ts";
 
 interface Deps {

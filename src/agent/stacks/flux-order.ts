@@ -138,7 +138,7 @@ export class FluxOrder {
   /** Empty if unknown. */
   #lastChangeOf({ name }: StackConfig, status?: Dependency["status"]): string {
     const local = this.#deps.registry.get(name);
-    return (local ? local.rollouts.lastChange.commit : status?.lastChange?.commit) ?? "";
+    return (local ? local.source.changedBy : status?.lastChange?.commit) ?? "";
   }
 }
 

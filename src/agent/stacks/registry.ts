@@ -17,15 +17,17 @@ import { failed, type Verdict } from "../../core/rollout/verdict.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
+import { CommitWalker } from "../changes/commit-walker.ts";
+import { openChangeFamily } from "../changes/family.ts";
+import type { ChangeFamily } from "../changes/tracker.ts";
+import { UnchangedCommits } from "../changes/unchanged-commits.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
 import type { RunningStack } from "../children/running-stack.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
-import { CommitWalker } from "../source/commit-walker.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import { UnchangedCommits } from "../source/unchanged-commits.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
@@ -215,11 +217,15 @@ export class StackRegistry {
   linkOf(
     setup: StackSetup,
     stack: RegisteredStack,
-  ): ReturnType<ChildStacks["createSourceLink"]> & { readonly unchanged: UnchangedCommits } {
+  ): ReturnType<ChildStacks["createSourceLink"]> & {
+    readonly unchanged: UnchangedCommits;
+    readonly changeFamily: ChangeFamily;
+  } {
     const link = this.children.createSourceLink(setup, stack);
     const { name } = setup.config;
     return {
       ...link,
+      changeFamily: openChangeFamily(setup, this),
       unchanged: new UnchangedCommits(setup, this, stack),
       onActivated: async () => {
         this.#stacksWithNewSecrets.add(name);

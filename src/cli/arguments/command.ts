@@ -1,4 +1,3 @@
-import type { StackSetup } from "../../agent/runtime/setup.ts";
 import type { SourceError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { PageAddress } from "../../ports/page-client.ts";
@@ -60,7 +59,6 @@ export interface PreviewSource {
    * sees one commit even if the branch moves.
    */
   readonly tip?: string | SourceError;
-  readonly isDeclaredAlike?: StackSetup["isDeclaredAlike"];
   /**
    * Overrides for individual parent and child stacks, by stack name. An entry replaces the fields
    * above.

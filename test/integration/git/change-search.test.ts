@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
-import { searchChanges } from "../../../src/agent/reconcile/change-search.ts";
-import { CommitWalker } from "../../../src/agent/source/commit-walker.ts";
+import { CommitWalker } from "../../../src/agent/changes/commit-walker.ts";
+import { searchSteps } from "../../../src/agent/changes/search.ts";
 import { makeServedFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { instantClock } from "../../support/git/report-branch.ts";
@@ -18,9 +18,19 @@ test("a new shallow clone finds the commits that changed a folder, and a merge s
   await commitFiles(folder, { files: { "other/a": "1" } });
   const source = fixture.openSource(url);
   const ports = { source, clock: { ...instantClock, after: () => () => undefined } };
-  const query = { base, head: await source.findTip(), isChanged: true, paths: ["web"] };
-  expect(await searchChanges({ config: {}, ports }, new CommitWalker(), query)).toMatchObject({
-    commits: [{ message: expect.stringContaining("Merge topic") }, { id: direct }],
-    isIncomplete: false,
+  const steps = await searchSteps({ ports }, new CommitWalker(), {
+    base,
+    head: await source.findTip(),
+    outcome: "head",
+    touchesOwn: (files) => files.touches(["web"]),
+    childPaths: new Map(),
+    findDeclaring: () => [],
+    render: async (commit) => commit,
+    mask: (text) => text,
   });
+  expect(steps).toMatchObject([
+    { cause: { commit: direct }, outcome: direct },
+    { cause: { subject: "Merge topic" }, outcome: "head" },
+    { outcome: undefined },
+  ]);
 });

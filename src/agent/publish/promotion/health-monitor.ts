@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { digestDeclarations } from "../../../core/changes/content.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
@@ -23,7 +24,6 @@ import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { Message } from "../../../core/rollout/messages/message.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
-import { digestDeclarations } from "../../source/revision-content.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StackRegistry } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";

@@ -1,4 +1,3 @@
-import { dequal } from "dequal";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
@@ -74,13 +73,6 @@ export async function withSelectedStacksOf(
   const childStates =
     looksForChildren && readsState === true ? await listChildStates(config, context) : undefined;
 
-  async function isDeclaredAlike(stack: StackConfig, ref: string): Promise<boolean> {
-    const at = { states: childStates, previewOf: () => ({ ref }) };
-    const { tree, failures, close } = await findDeclaredStacks(config, at, context);
-    await close();
-    const isValid = !stack.parent?.lineage.some((name) => failures.has(name));
-    return isValid && dequal(tree.byName.get(stack.name), stack);
-  }
   function warnOfAncestors(selected: readonly StackConfig[], declared?: DeclaredStacks): void {
     for (const stack of new Set(selected.flatMap(({ parent }) => parent?.lineage ?? []))) {
       const failure = declared?.failures.get(stack) ?? [];
@@ -121,7 +113,7 @@ export async function withSelectedStacksOf(
         stacks: selected.value,
         children: declared?.tree.children,
         childStates,
-        preview: { ...preview, byStack: declared?.previews, isDeclaredAlike },
+        preview: { ...preview, byStack: declared?.previews },
       });
     } finally {
       await declared?.close();

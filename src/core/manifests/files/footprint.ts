@@ -18,6 +18,7 @@ export class TreeChanges {
   readonly entries: TreeEntry[] = [];
   /** The changed paths, and all folders above them. */
   readonly #paths = new Set<string>();
+  readonly #files = new Set<string>();
   #touchesEveryFootprint = false;
 
   constructor(before: readonly TreeEntry[], after: readonly TreeEntry[]) {
@@ -34,6 +35,13 @@ export class TreeChanges {
     return this.#touchesEveryFootprint || footprint.some((path) => this.#paths.has(path));
   }
 
+  /** Whether a file in the footprint has changed that `isExcepted` does not accept. */
+  touchesExcept(footprint: Footprint, isExcepted: (file: string) => boolean): boolean {
+    if (this.#touchesEveryFootprint || !this.touches(footprint)) return this.#touchesEveryFootprint;
+    const paths = new Set(footprint);
+    return this.#files.values().some((file) => isWithinAny(file, paths) && !isExcepted(file));
+  }
+
   #compare(before: readonly TreeEntry[], after: readonly TreeEntry[]): void {
     const unmatchedEarlierEntries = new Map(before.map((entry) => [entry.path, entry]));
     for (const entry of after) {
@@ -48,6 +56,7 @@ export class TreeChanges {
   }
 
   #add(entry: TreeEntry): void {
+    this.#files.add(entry.path);
     for (const each of [entry.path, ...ancestorsOf(entry.path)]) this.#paths.add(each);
     if (mayAffectAnyPath(entry)) this.#touchesEveryFootprint = true;
   }

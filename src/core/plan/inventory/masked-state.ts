@@ -7,6 +7,7 @@ import type { StoredState } from "./state-config-map.ts";
  */
 const QUOTING_KEYS = [
   "fights",
+  "changes",
   "rollouts",
   "childRollouts",
   "observedRollouts",

@@ -17,7 +17,8 @@ function drop(): string {
 const GIVING_WAY: readonly (readonly [key: string, shrink: Shrink])[] = [
   ["status.json", shrinkStatusText],
   ["receipts", fitReceipts],
-  // It is built again from the rollouts.
+  // These are built again from the rollouts.
+  ["changes", drop],
   ["images", drop],
   ["observedRollouts", drop],
   ["actions", drop],

@@ -126,6 +126,8 @@ export interface StoredState {
   readonly newerCommit?: string | undefined;
   /** When the ConfigMap was restored from a backup. It is set once the stack has run its tip since. */
   readonly restoredAt?: string | undefined;
+  /** What each recent commit or input changed (`readChangeLog`). */
+  readonly changes?: string | undefined;
   /** The latest rollouts (`parseRollouts`). */
   readonly rollouts?: string | undefined;
   /** For a parent, the latest rollouts that only its children ran (`readTreeHistory`). */
@@ -318,8 +320,9 @@ const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly 
     withheldEdits: { ...optionalText("withheldEdits"), damage: "tolerated" },
     // It is built again from the live objects.
     volumes: { ...optionalText("volumes"), damage: "tolerated" },
-    // It is built again from the rollouts.
+    // These are built again from the rollouts.
     images: { ...optionalText("images"), damage: "tolerated" },
+    changes: { ...optionalText("changes"), damage: "tolerated" },
     // A caller then waits only for the callees that are not applied yet.
     podChanges: { ...optionalText("podChanges"), damage: "tolerated" },
     // The pods are then taken to have the content that their workload's marks name.

@@ -15,6 +15,7 @@ import type { RolloutProgress } from "../../report/history/observation.ts";
 import { endRolloutIfDoneOrFailed, toCauseLine } from "../../report/history/transitions.ts";
 import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { withBlamedCommits } from "./blamed-commits.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
 import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";
 import { checkIdOf, isDoubtful, weighForRollout } from "./faults.ts";
@@ -88,10 +89,12 @@ export function advanceRollout(records: Records, observation: FamilyObservation)
   ];
   const doubts = listStalledFaults(judged.watch, observation).filter(isDoubtful);
   const isCleared = judged.outcome === "failed" && stored.stalls && stalls.length === 0;
-  const next = advanceDoubts(
+  const doubted = advanceDoubts(
     isCleared && doubts.length > 0 ? withoutFailure(timed, doubts) : timed,
     observation,
   );
+  const rejected = observation.status.refusals.map(({ id }) => id).filter((id) => id !== "");
+  const next = withBlamedCommits(doubted, records, { ...observation, rejected });
   return dequal(next, records) ? records : next;
 }
 

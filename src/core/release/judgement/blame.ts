@@ -15,6 +15,10 @@ const RELEASED_BEFORE_MS = 900_000;
 /** A commit that changed a workload, or something that it reads. */
 export interface Suspect {
   readonly commit: string;
+  /** The other commits of its rollout that changed the workload, or what it reads. */
+  readonly others?: readonly string[];
+  /** Those of `others` that changed the same. */
+  readonly peers?: readonly string[];
   /** Set if the commits before it could not be searched. */
   readonly isInexact?: boolean;
   readonly rollout: number;
@@ -110,8 +114,9 @@ export function findBlame(facts: Incident): Answer {
   return { blame: "commit", evidence: `${describeSuspect(suspect)}, and ${rest}` };
 }
 
-function describeSuspect({ change, commit, isInexact }: Suspect): string {
-  return `${shortCommit(commit)}${isInexact ? " or an earlier commit" : ""} changed ${change}`;
+function describeSuspect({ change, commit, isInexact, peers = [] }: Suspect): string {
+  const names = [commit, ...peers].map((each) => shortCommit(each));
+  return `${[...names, ...(isInexact ? ["an earlier commit"] : [])].join(" or ")} changed ${change}`;
 }
 
 /** A dependency may answer with errors and stay ready, so its rollout is named. It excuses nothing. */

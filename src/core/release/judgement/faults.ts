@@ -50,7 +50,11 @@ export function advanceFaults(records: Records, observation: RolloutObservation)
   const [newest, ...earlier] = records;
   if (newest?.watch === undefined) return records;
   const { faults: previous = [], ...rest } = newest.watch;
-  const history = { records: [newest, ...earlier], watch: newest.watch } as const;
+  const history = {
+    records: [newest, ...earlier],
+    watch: newest.watch,
+    log: observation.log,
+  } as const;
   const found = [
     ...listTroubled(newest.watch, observation).flatMap(
       (each) => judgeWorkload(each, history, observation) ?? [],
@@ -249,7 +253,7 @@ function judgeCheck(
   const { records, watch } = history;
   const id = checkIdOf(check);
   const rollout = watch.workloads.find((each) => each.id === object)?.rollout;
-  const suspect = suspectOf(rollout ?? records[0].number, object ?? "the stack", history);
+  const suspect = suspectOf(rollout ?? records[0].number, object ?? "the stack", history, object);
   const ids = object === undefined ? [...suspect.changed] : [object];
   const onsetsMs = [failures ? Date.parse(failures.since) : nowMs];
   const previous = watch.faults?.find((each) => each.id === id);

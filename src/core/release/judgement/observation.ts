@@ -1,3 +1,4 @@
+import type { ChangeLog } from "../../changes/log.ts";
 import type { AnalysisCheck, StackConfig } from "../../config/agent-config.ts";
 import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
@@ -39,6 +40,7 @@ export interface RolloutObservation {
   readonly nowMs: number;
   readonly rules: JudgementRules;
   readonly status: StackStatus;
+  readonly log?: ChangeLog | undefined;
   /** The objects that are not ready, or have crashed lately. */
   readonly notable: ReadonlyMap<string, ObjectStatus>;
   /** The objects that would be ready but for `stableFor` or a check. */

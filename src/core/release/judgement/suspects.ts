@@ -1,5 +1,8 @@
+import { listAuthors, listChangesOf, listCommitsOf } from "../../changes/authors.ts";
+import type { ChangeLog } from "../../changes/log.ts";
+import { shortCommit } from "../../model/base/text.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
-import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
+import { nameRollout } from "../../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
@@ -10,10 +13,14 @@ import { isWithin, type JudgementRules } from "./observation.ts";
 /** For how long a rollout may be named in the trouble of other workloads. */
 const NAMED_MS = 7_200_000;
 
+/** How many further commits a suspect names. */
+const PEERS_MAX = 3;
+
 /** A stack's rollouts, newest first, and the watch of the newest. */
 export interface JudgedHistory {
   readonly records: readonly [RolloutRecord, ...RolloutRecord[]];
   readonly watch: RolloutWatch;
+  readonly log: ChangeLog | undefined;
 }
 
 /** The commit that may have caused a workload's trouble. */
@@ -26,17 +33,17 @@ export function findSuspect(
   const workload = watch.workloads.find(({ id }) => id === object.id);
   if (workload === undefined) {
     return watch.isTruncated === true
-      ? suspectOf(records[0].number, "the stack", history)
+      ? suspectOf(records[0].number, "the stack", history, object.id)
       : undefined;
   }
   const undone = findKeptChange(workload, watch);
-  if (undone !== undefined) return suspectOf(undone, "it", history);
+  if (undone !== undefined) return suspectOf(undone, "it", history, object.id);
   if (!concernsRelease(object, workload, rules)) return undefined;
   const suspect = describeChange(object, workload, history);
   const { resumed } = records.find(({ number }) => number === suspect.rollout) ?? {};
   return {
     ...suspect,
-    ...(resumed?.objects.includes(object.id) && { commit: resumed.commit }),
+    ...(resumed?.objects.includes(object.id) && { commit: resumed.commit, others: [], peers: [] }),
     wasFailing: workload.wasCrashing === true || precedesRollback(object, records[0]),
     failsLikeUndone: failsLikeUndone(object, records),
   };
@@ -49,15 +56,17 @@ function describeChange(
 ): Suspect {
   const { changedAt, containers, earlierPodsSince, hasNewPods, rollout, source } = workload;
   if (source !== undefined && isSourceNewer(object, workload)) {
-    const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history);
+    const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history, source.id);
     return { ...suspect, changedAtMs: Date.parse(source.at) };
   }
-  const unread =
-    source && source.rollout < rollout
-      ? `, which are the first to start with the change of ${source.id} in ${nameByNumber(source.rollout, history.records)}`
-      : "";
+  const own = suspectOf(rollout, hasNewPods ? "its pods" : "it", history, object.id);
+  const read = source && suspectOf(source.rollout, source.id, history, source.id);
+  const isUnread = read !== undefined && read.rollout <= rollout && read.commit !== own.commit;
+  const unread = `, which are the first to start with the change of ${read?.change} in ${shortCommit(read?.commit ?? "")}`;
   return {
-    ...suspectOf(rollout, `${hasNewPods ? "its pods" : "it"}${unread}`, history),
+    ...own,
+    ...(isUnread && { change: own.change + unread }),
+    ...(isUnread && read.rollout === rollout && { others: [...(own.peers ?? []), read.commit] }),
     ...(changedAt && { changedAtMs: Date.parse(changedAt) }),
     ...(earlierPodsSince && { earlierPodsSinceMs: Date.parse(earlierPodsSince) }),
     containers: source === undefined ? containers : undefined,
@@ -128,21 +137,41 @@ function isSourceNewer(
   return source.rollout > rollout && source.isReadAtStart !== true && hasBegunLater;
 }
 
-/** The suspect for a check, or any other that has no details. */
-export function suspectOf(rollout: number, change: string, history: JudgedHistory): Suspect {
+/**
+ * The suspect for a check, or any other that has no details.
+ * @param id The object that was changed. Without it, every commit of the rollout counts.
+ */
+export function suspectOf(
+  rollout: number,
+  change: string,
+  history: JudgedHistory,
+  id?: string,
+): Suspect {
   const { records, watch } = history;
   const record = records.findLast(({ number }) => number >= rollout) ?? records[0];
+  const authors = id === undefined ? [] : listAuthors(id, record, history);
+  const [first, ...others] = authors.length > 0 ? authors : listCommitsOf(record);
+  const peers = others.slice(0, PEERS_MAX).map(({ commit }) => commit);
+  const hasRange =
+    authors.length === 0
+      ? record.change?.incomplete === true
+      : listChangesOf(record, history).some(
+          ({ after, commit }) =>
+            after !== undefined && authors.some((each) => each.commit === commit),
+        );
   const changed = watch.workloads.filter(
     (each) => each.source?.rollout === rollout || (each.rollout === rollout && each.hasNewPods),
   );
   return {
-    commit: changeOf(record).commit,
-    isInexact: record.change?.incomplete === true,
+    commit: first?.commit ?? record.commit,
+    others: peers,
+    peers,
+    isInexact: hasRange || others.length > PEERS_MAX,
     rollout,
     isRollback: record.trigger === "rollback",
     change,
     changedAtMs: Date.parse(record.start),
-    changed: new Set(changed.map(({ id }) => id)),
+    changed: new Set(changed.map((each) => each.id)),
   };
 }
 

@@ -26,7 +26,8 @@ export function conclude(
   { dueAtMs, isOverdue, suspect }: Trial,
 ): WatchedFault {
   if (suspect === undefined) return fault;
-  const named = { ...fault, commit: suspect.commit, rollout: suspect.rollout };
+  const { commit, others = [], rollout } = suspect;
+  const named = { ...fault, commit, ...(others.length > 0 && { others: [...others] }), rollout };
   if (fault.blame === "commit") return named;
   return {
     ...named,

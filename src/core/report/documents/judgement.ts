@@ -61,6 +61,8 @@ export const faultSchema = z.object({
   blame: z.enum(["commit", "other", "unknown"]),
   /** The commit that is to blame, or that is a suspect. */
   commit: z.string().exactOptional(),
+  /** The other commits of the same rollout that may be to blame instead. */
+  others: z.array(z.string()).exactOptional(),
   /** The id of the other object that has failed or changed. The status leaves out one that has recovered. */
   object: z.string().exactOptional(),
   /** When that object was first seen up again. RFC 3339. */

@@ -43,6 +43,13 @@ export function changeOf({ author, change, commit, subject }: Rollout): StackCha
   return change ?? { commit, subject, author };
 }
 
+/** The change that made a rollout fail, which may be an earlier one than it brought. */
+export function blamedChangeOf(rollout: Rollout & Pick<RolloutRecord, "blamed">): StackChange {
+  const own = changeOf(rollout);
+  const [first = own] = rollout.blamed ?? [];
+  return first.commit === own.commit ? own : first;
+}
+
 export function nameRollout(rollout: Rollout): string {
   return nameCommit(changeOf(rollout));
 }

@@ -1,10 +1,13 @@
 import { z } from "zod";
 import { periodSchema, rolloutWatchSchema, stallSchema } from "./judgement.ts";
 import type { ReadonlyOutput } from "./schema-types.ts";
-import { stackChangeSchema } from "./stack-change.ts";
+import { commitSummarySchema, stackChangeSchema } from "./stack-change.ts";
 
 /** In a record's `held` ids, the prefix of a child stack's name. */
 export const HELD_STACK_PREFIX = "Stack/";
+
+/** How many commits a failure names. */
+export const BLAMED_MAX = 10;
 
 /** One rollout that changed a stack. All times are RFC 3339. */
 export const rolloutRecordSchema = z.object({
@@ -67,6 +70,8 @@ export const rolloutRecordSchema = z.object({
   changedChildren: z.array(z.string()).exactOptional(),
   /** Why it failed. */
   cause: z.string().exactOptional(),
+  /** The commits that changed what failed, the likeliest first. They may be of an earlier rollout. Absent if unknown. */
+  blamed: z.array(commitSummarySchema).exactOptional(),
   /** It had succeeded before it failed. */
   failedLate: z.literal(true).exactOptional(),
   /** The workloads that failed it late. It succeeds again if they recover. Absent once a later change may be their fix. */

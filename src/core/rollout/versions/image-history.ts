@@ -41,8 +41,17 @@ const NOTHING: ImageSet = { version: undefined, images: new Map() };
 
 export function imageSetOf(body: JsonObject, paths: VersionPaths): ImageSet {
   if (!mayDeclareVersion(kindKey(idOf(body)))) return NOTHING;
+  return { version: declaredVersion(body, paths), images: imagesByPlace(body) };
+}
+
+/** The images in an object's spec, without their registry and path. */
+export function listImages(body: JsonObject): readonly string[] {
+  return mayDeclareVersion(kindKey(idOf(body))) ? [...imagesByPlace(body).values()] : [];
+}
+
+function imagesByPlace(body: JsonObject): ReadonlyMap<string, string> {
   const { spec } = podTemplateOrPodOf(body) ?? body;
-  return { version: declaredVersion(body, paths), images: new Map(findImages(spec, "")) };
+  return new Map(findImages(spec, ""));
 }
 
 /** Finds the fields named `image`. A custom resource may have them anywhere. */

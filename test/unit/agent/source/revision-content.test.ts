@@ -1,8 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  createContentDigest,
-  haveSameContent,
-} from "../../../../src/agent/source/revision-content.ts";
+import { createContentDigest, haveSameContent } from "../../../../src/core/changes/content.ts";
 import { findGeneratedFields } from "../../../../src/core/manifests/inputs/generated/generated-fields.ts";
 
 import { withDigest } from "../../../../src/core/manifests/inputs/render-digest.ts";

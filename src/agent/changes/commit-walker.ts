@@ -5,12 +5,12 @@ import type { CommitHistory, SourcePort } from "../../ports/source-port.ts";
 /** The longest range that is searched. */
 const RANGE_MAX = 100;
 
-export type HistoryCommit = Pick<CommitHistory["commits"][number], "author" | "id" | "message">;
+type HistoryCommit = Pick<CommitHistory["commits"][number], "author" | "id" | "message">;
 
 export type RecentCommit = CommitHistory["commits"][number];
 
 /** A commit, and how it differs from the one before it. */
-export interface CommitStep extends HistoryCommit {
+interface CommitStep extends HistoryCommit {
   readonly files: TreeChanges;
 }
 
@@ -34,11 +34,17 @@ export class CommitWalker {
   /** Whether two commits differ in any of the paths. */
   async differ(
     source: SourcePort,
-    [before, after]: readonly [string, string],
+    commits: readonly [string, string],
     paths: Footprint,
   ): Promise<boolean> {
-    const files = await this.#compare(async (id) => source.readRepositoryTree(id), before, after);
-    return files.touches(paths);
+    return (await this.compare(source, commits)).touches(paths);
+  }
+
+  async compare(
+    source: SourcePort,
+    [before, after]: readonly [string, string],
+  ): Promise<TreeChanges> {
+    return this.#compare(async (id) => source.readRepositoryTree(id), before, after);
   }
 
   /**
@@ -73,7 +79,7 @@ export class CommitWalker {
 }
 
 /** Shares a read between its callers. A failed read is not kept. */
-export async function readOnce<Value>(
+async function readOnce<Value>(
   cache: LRUCache<string, Promise<Value>>,
   key: string,
   read: () => Promise<Value>,

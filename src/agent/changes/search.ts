@@ -1,0 +1,134 @@
+import type { Outcome, Step } from "../../core/changes/extension.ts";
+import type { Cause } from "../../core/changes/log.ts";
+import { toSummary } from "../../core/changes/status-fields.ts";
+import type { Footprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import {
+  type CommitSummary,
+  EARLIER_COMMITS_MAX,
+} from "../../core/report/documents/stack-change.ts";
+import { summarizeCommit } from "../../core/report/history/transitions.ts";
+import type { StackSetup } from "../runtime/setup.ts";
+import { withDeadline } from "../runtime/timers.ts";
+import type { CommitWalker } from "./commit-walker.ts";
+
+/** For how long a slow Git server or renderer may delay a rollout. What is left then becomes a range. */
+const SEARCH_MS = 15_000;
+
+/** How many commits of one push are examined one by one, in each stack whose files they touch. */
+const COMMITS_MAX = 20;
+
+export interface Search {
+  /** The newest commit at which the stack is known to be as before. */
+  readonly base: string;
+  readonly head: string;
+  readonly outcome: Outcome;
+  readonly touchesOwn: (files: TreeChanges) => boolean;
+  /** By child, the paths that it and its descendants read. */
+  readonly childPaths: ReadonlyMap<string, Footprint>;
+  /** Whether a comparison of the renders is enough to tell what a single commit has done. */
+  readonly isDecidedByRender: boolean;
+  /** Finds the commits that changed the stack's declaration. It gets those of the range, newest first. */
+  readonly findDeclaring: (range: readonly CommitSummary[]) => readonly CommitSummary[];
+  /** `undefined` if the commit cannot be rendered for now. */
+  readonly render: (commit: string) => Promise<Outcome | undefined>;
+  readonly mask: (text: string) => string;
+}
+
+interface RangeCommit extends CommitSummary {
+  readonly isOwn: boolean;
+  readonly children: readonly string[];
+}
+
+/** The commits after `base` that may have changed a stack, oldest first. One new commit needs no history. */
+export async function searchSteps(
+  { ports }: Pick<StackSetup, "ports">,
+  walker: CommitWalker,
+  search: Search,
+): Promise<readonly Step[]> {
+  const { base, childPaths, head, outcome, render } = search;
+  let range: readonly RangeCommit[] | undefined = base === head ? [] : undefined;
+  const outcomes = [outcome];
+  async function examine(signal: AbortSignal): Promise<void> {
+    range ??= await listRange(ports.source, walker, search);
+    if (range === undefined || search.findDeclaring(range).length > 0) return;
+    for (const { commit } of range.filter(({ isOwn }) => isOwn).slice(1, COMMITS_MAX)) {
+      const earlier = signal.aborted ? undefined : await render(commit);
+      if (earlier === undefined) return;
+      outcomes.push(earlier);
+    }
+  }
+  const limit = { timeoutMs: SEARCH_MS, signal: new AbortController().signal };
+  if (range === undefined)
+    await withDeadline(ports.clock, limit, examine).catch(tolerate(SourceError));
+  if (range !== undefined) return toSteps(range, outcomes, search);
+  // The head may be another team's commit, so neither its message nor its author is shown.
+  const cause = { commit: head, subject: "one of these commits", author: "", after: base };
+  return [{ cause, outcome, children: [...childPaths.keys()] }];
+}
+
+/** Newest first. `undefined` if the history does not lead from `base` to `head`. @throws {SourceError} */
+async function listRange(
+  source: StackSetup["ports"]["source"],
+  walker: CommitWalker,
+  { base, childPaths, head, isDecidedByRender, mask, touchesOwn }: Search,
+): Promise<readonly RangeCommit[] | undefined> {
+  function describeFiles(files: TreeChanges | undefined): Pick<RangeCommit, "children" | "isOwn"> {
+    const touched = [...childPaths].filter(([, paths]) => files?.touches(paths) ?? true);
+    return { isOwn: !files || touchesOwn(files), children: touched.map(([name]) => name) };
+  }
+  async function describeWhole(): Promise<Pick<RangeCommit, "children" | "isOwn">> {
+    return describeFiles(await walker.compare(source, [base, head]).catch(tolerate(SourceError)));
+  }
+  const { parents, ...newest } = await source.readCommit(head);
+  // An artifact or a local folder has no parents.
+  if (parents?.includes(base) ?? true) {
+    const needsFiles = !isDecidedByRender || childPaths.size > 0;
+    const { children, isOwn } = needsFiles ? await describeWhole() : describeFiles(undefined);
+    const summary = { commit: head, ...summarizeCommit(newest, mask) };
+    return [{ ...summary, children, isOwn: isOwn || isDecidedByRender }];
+  }
+  const steps = await walker.walk(source, [base, head]).catch(tolerate(SourceError));
+  if (steps === undefined) {
+    const { children, isOwn } = await describeWhole();
+    return isOwn || children.length > 0 ? undefined : [];
+  }
+  return steps.map(({ files, ...each }) => ({
+    commit: each.id,
+    ...summarizeCommit(each, mask),
+    ...describeFiles(files),
+  }));
+}
+
+/** @param outcomes Those of the newest commits that touch the stack's own files. */
+function toSteps(
+  range: readonly RangeCommit[],
+  outcomes: readonly Outcome[],
+  { base, findDeclaring, outcome }: Search,
+): readonly Step[] {
+  const declaring = findDeclaring(range);
+  const inRange = range.filter(
+    ({ commit, isOwn }) => isOwn || declaring.some((each) => each.commit === commit),
+  );
+  if (declaring.length > 0) {
+    // A stack renders only with its present declaration, so these commits cannot be told apart.
+    const earlier = declaring.filter(({ commit }) => range.every((each) => each.commit !== commit));
+    return toCauses([...inRange, ...earlier]).map((cause) => ({
+      cause,
+      outcome,
+      isDeclaring: true,
+    }));
+  }
+  const rest = inRange.slice(outcomes.length - 1);
+  return range.toReversed().flatMap((each): readonly Step[] => {
+    const own = { outcome: outcomes[inRange.indexOf(each)], children: each.children };
+    if (rest.length < 2 || each !== rest[0]) return [{ cause: toSummary(each), ...own }];
+    return toCauses(rest).map((cause) => ({ cause: { ...cause, after: base }, ...own }));
+  });
+}
+
+/** One cause for all these commits, if there are any. */
+function toCauses([newest, ...others]: readonly CommitSummary[]): readonly Cause[] {
+  const listed = others.slice(0, EARLIER_COMMITS_MAX).map(toSummary);
+  return newest ? [{ ...toSummary(newest), ...(listed.length > 0 && { others: listed }) }] : [];
+}

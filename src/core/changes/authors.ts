@@ -1,0 +1,47 @@
+import { changeOf } from "../report/documents/named-commit.ts";
+import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import type { CommitSummary } from "../report/documents/stack-change.ts";
+import { type Change, type ChangedObject, isRejected, listChangesUpTo, mayChange } from "./log.ts";
+import { type History, toSummary } from "./status-fields.ts";
+
+/** The changes by commits that a rollout brought, newest first. Empty if the log does not have them. */
+export function listChangesOf(record: RolloutRecord, { log, records }: History): readonly Change[] {
+  if (log === undefined || record.trigger === "rollback") return [];
+  const previous = records.find(({ number }) => number < record.number);
+  const earlier = new Set(previous && listChangesUpTo(log, previous.commit));
+  return listChangesUpTo(log, record.commit).filter(
+    (each) => !earlier.has(each) && each.isInput !== true && each.only !== "children",
+  );
+}
+
+/**
+ * The commits of a rollout that changed an object, the likeliest cause of a failure first. For a workload, a
+ * commit that left its pods alone counts only if all did. Empty if none is known to have changed it.
+ */
+export function listAuthors(
+  id: string,
+  record: RolloutRecord,
+  history: History,
+): readonly CommitSummary[] {
+  const changes = listChangesOf(record, history);
+  function weigh(change: Change): number {
+    const object: ChangedObject | undefined = change.objects?.find((each) => each.id === id);
+    if (object === undefined) return mayChange(change, id) ? 1 : -1;
+    return object.pods ? 1 + Number(object.images !== undefined) : 0;
+  }
+  const own = changes.filter((each) => !isRejected(each) && weigh(each) >= 0);
+  const ofPods = own.filter((each) => weigh(each) > 0).toSorted((a, b) => weigh(b) - weigh(a));
+  return (ofPods.length > 0 ? ofPods : own).flatMap((change) => {
+    // What an invalid commit changed shows only with its repair.
+    const before = changes.slice(changes.indexOf(change) + 1);
+    const count = before.findIndex((each) => !isRejected(each));
+    const causes = [change, ...before.slice(0, count < 0 ? undefined : count)];
+    return causes.flatMap((each) => [each, ...(each.others ?? [])]).map(toSummary);
+  });
+}
+
+/** All commits that a rollout brought to the stack, newest first. */
+export function listCommitsOf(record: RolloutRecord): readonly CommitSummary[] {
+  const change = changeOf(record);
+  return [change, ...(change.earlier ?? [])].map(toSummary);
+}

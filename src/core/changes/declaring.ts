@@ -1,0 +1,73 @@
+import { type Declarations, pathsInDeclaration } from "../config/children/declarations.ts";
+import { ancestorsOf, isWithin, normalizeFolder } from "../manifests/files/source-tree.ts";
+import type { CommitSummary } from "../report/documents/stack-change.ts";
+import { type Change, type ChangeLog, isMadeBy, mayChange, STACK_PREFIX } from "./log.ts";
+
+/** An ancestor whose commits a stack gets, and the child that it passes them to. */
+interface Ancestor {
+  readonly child: string;
+  /** Absent if a command has opened the stack alone. */
+  readonly log: ChangeLog | undefined;
+}
+
+/**
+ * The commits that gave a child other settings, from the log of the nearest ancestor that knows of any.
+ * @param range The commits since its last tip, newest first.
+ * @param ancestors From its parent on.
+ */
+export function findDeclaring(
+  range: readonly CommitSummary[],
+  own: ChangeLog,
+  ancestors: readonly Ancestor[],
+): readonly CommitSummary[] {
+  for (const { child, log } of ancestors) {
+    if (log === undefined) return range;
+    const naming = log.changes.filter((each) => mayDeclare(each, child));
+    const found = range.filter(({ commit }) => naming.some((each) => isMadeBy(each, commit)));
+    if (found.length > 0) return found;
+    // A declaration may reach the child after its commit has, as when it waited for an approval.
+    const [late] = naming.filter(({ objects }) => objects !== undefined);
+    const isNew = late && late.seenAt >= (own.changes[0]?.seenAt ?? "");
+    if (isNew && !own.changes.some((each) => isMadeBy(each, late.commit))) return [late];
+  }
+  return [];
+}
+
+/** The change of a parent that last added a child, unless its declaration has changed since. */
+export function findCreation(log: ChangeLog | undefined, child: string): Change | undefined {
+  const found = log?.changes.find((each) => mayDeclare(each, child));
+  const object = found?.objects?.find(({ id }) => id === STACK_PREFIX + child);
+  return object && object.before === undefined ? found : undefined;
+}
+
+function mayDeclare(change: Change, child: string): boolean {
+  return !change.isInput && change.only === undefined && mayChange(change, STACK_PREFIX + child);
+}
+
+/**
+ * Tells whether a file lies in the folder of a child that a parent declares before and after some commits. A
+ * change of such a file needs no render of the parent.
+ */
+export function matchFilesOfChildren(
+  before: Declarations | undefined,
+  after: Declarations | undefined,
+  parentPath: string,
+): (file: string) => boolean {
+  const [earlier, later] = [before ?? after, after ?? before].map((it) => it?.children ?? []);
+  const folders = new Set(earlier?.flatMap(pathsInDeclaration))
+    .intersection(new Set(later?.flatMap(pathsInDeclaration)))
+    .values()
+    .filter((each) => !isWithin(normalizeFolder(parentPath), each));
+  const [ofChildren, declaring] = [new Set(folders), new Set(later?.map(({ file }) => file))];
+  return (file) => !declaring.has(file) && ancestorsOf(file).some((each) => ofChildren.has(each));
+}
+
+/** The children whose files the commits that arrived with a parent's tip have touched. */
+export function listTouchedChildren(log: ChangeLog | undefined, tip: string): ReadonlySet<string> {
+  const changes = log?.changes.filter(
+    ({ arrival, only }) => arrival === tip && only === "children",
+  );
+  return new Set(
+    changes?.flatMap(({ objects = [] }) => objects.map(({ id }) => id.slice(STACK_PREFIX.length))),
+  );
+}

@@ -1,0 +1,91 @@
+import { changeOf, findRecordedChange } from "../report/documents/named-commit.ts";
+import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import {
+  type CommitSummary,
+  EARLIER_COMMITS_MAX,
+  type StackChange,
+  type TrackedChange,
+} from "../report/documents/stack-change.ts";
+import type { StackStatus } from "../report/documents/status-document.ts";
+import { type Change, type ChangeLog, isRejected, listChangesUpTo } from "./log.ts";
+
+// The views of a stack's log that its status and its rollouts' records have.
+
+type Records = readonly RolloutRecord[];
+
+export interface History {
+  readonly log: ChangeLog | undefined;
+  readonly records: Records;
+}
+
+export function withChanges(status: StackStatus, history: History, isParent: boolean): StackStatus {
+  const { change: _, ownChange: __, tipChange: ___, ...others } = status;
+  const { revision } = status;
+  const { through = revision } = history.log ?? {};
+  const change = findChangeAt(history, revision);
+  const ownChange = isParent && findChangeAt(history, revision, "own");
+  const tipChange = through !== revision && findChangeAt(history, through);
+  return {
+    ...others,
+    ...(change && { change }),
+    ...(ownChange && { ownChange }),
+    ...(tipChange && { tipChange }),
+  };
+}
+
+/** The commit that last changed a stack up to `at`, and those before it for which no rollout has begun. */
+function findChangeAt(
+  { log, records }: History,
+  at: string,
+  scope?: "own",
+): TrackedChange | undefined {
+  const changes = log ? listChangesUpTo(log, at) : [];
+  const [newest, ...older] = changes.filter(
+    ({ isInput, only }) => isInput !== true && (scope === undefined || only !== "children"),
+  );
+  const digest = changes[0]?.content ?? "unknown";
+  if (newest === undefined) {
+    const recorded = findRecordedChange(records, at);
+    return recorded && { ...recorded, through: at, digest };
+  }
+  const begun = new Set(records.flatMap((each) => [each.commit, changeOf(each).commit]));
+  const count = older.findIndex(({ commit }) => begun.has(commit));
+  const waiting = [newest, ...older.slice(0, count < 0 ? undefined : count)];
+  const earlier = waiting.flatMap((each) => [each, ...(each.others ?? [])]).slice(1);
+  const isIncomplete = earlier.length > EARLIER_COMMITS_MAX || waiting.some(({ after }) => after);
+  return {
+    ...toSummary(newest),
+    ...(earlier.length > 0 && { earlier: earlier.slice(0, EARLIER_COMMITS_MAX).map(toSummary) }),
+    ...(isIncomplete && { incomplete: true }),
+    ...(newest.after !== undefined && { after: newest.after }),
+    through: at,
+    digest,
+  };
+}
+
+export function toSummary({ author, commit, subject }: CommitSummary): CommitSummary {
+  return { commit, subject, author };
+}
+
+/** The field for a new rollout's record. It is absent if it would only repeat the record's commit. */
+export function describeRolloutChange(
+  history: History,
+  { commit, trigger }: Pick<RolloutRecord, "commit" | "trigger">,
+): Pick<RolloutRecord, "change"> {
+  const found = findChangeAt(history, commit);
+  if (found === undefined) return {};
+  const { digest: _, through: __, ...tracked } = found;
+  const change: StackChange = trigger === "commit" ? tracked : toSummary(tracked);
+  const isPlain = change.commit === commit && (change.earlier ?? change.incomplete) === undefined;
+  return isPlain ? {} : { change };
+}
+
+/** For a child: the commit of its parent with which its last change arrived. */
+export function describeLastChange(log: ChangeLog): StackStatus["lastChange"] {
+  const found = log.changes.find(({ only }) => only !== "settings");
+  return found && { commit: found.arrival, digest: digestOf(found), seenAt: found.seenAt };
+}
+
+function digestOf(change: Change): string {
+  return isRejected(change) ? change.commit : change.content;
+}

@@ -1,0 +1,48 @@
+import { listCommitsOf } from "../../changes/authors.ts";
+import type { StoredRollback } from "../../plan/inventory/stored-rollback.ts";
+import { blamedChangeOf, changeOf } from "../documents/named-commit.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { StackStatus } from "../documents/status-document.ts";
+
+type Records = readonly RolloutRecord[];
+
+/** During a rollback, names the changes at its two ends, and describes the one that it took back. */
+export function withUndone(
+  { undone: _, ...status }: StackStatus,
+  records: Records,
+  { follows, span }: Pick<StoredRollback, "follows" | "span"> = {},
+): StackStatus {
+  const { rollback } = status;
+  if (rollback === undefined) return status;
+  const [toChange, fromChange] = (["to", "from"] as const).map((end) => {
+    const at = rollback[end];
+    // A parent that undoes only its children's release stays at its own revision.
+    if (span && rollback.from === rollback.to) return span[end].commit;
+    const record = records.find((each) => each.commit === at);
+    const { commit } = (record && (end === "from" ? blamedChangeOf : changeOf)(record)) ?? {};
+    return commit === at ? undefined : commit;
+  });
+  const undone = describeUndone(records, rollback.from, fromChange);
+  return {
+    ...status,
+    ...(undone && { undone: { ...undone, ...(follows && { follows: { stack: follows } }) } }),
+    rollback: { ...rollback, ...(toChange && { toChange }), ...(fromChange && { fromChange }) },
+  };
+}
+
+function describeUndone(
+  records: readonly RolloutRecord[],
+  from: string,
+  blamed = from,
+): StackStatus["undone"] {
+  const releases = records.filter(({ trigger }) => trigger !== "rollback");
+  const record = releases.find((each) => listCommitsOf(each).some((it) => it.commit === blamed));
+  const named = record && listCommitsOf(record).find((each) => each.commit === blamed);
+  if (record === undefined || named === undefined) return undefined;
+  // A rollout that was replaced before it failed has no cause of its own.
+  const cause = record.cause ?? releases.find(({ commit }) => commit === from)?.cause;
+  const versions = record.versions.flatMap(({ after, id }) =>
+    after ? { id, version: after } : [],
+  );
+  return { ...named, versions, ...(cause && { cause }) };
+}
