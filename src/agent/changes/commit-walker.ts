@@ -21,6 +21,7 @@ interface CommitStep extends HistoryCommit {
 export class CommitWalker {
   readonly #comparisons = new LRUCache<string, Promise<TreeChanges>>({ max: RANGE_MAX });
   readonly #recent = new LRUCache<string, Promise<readonly RecentCommit[]>>({ max: 16 });
+  #slowHead = "";
 
   /** `head` and its first parents, newest first. */
   async listRecent(source: SourcePort, head: string): Promise<readonly RecentCommit[]> {
@@ -50,12 +51,19 @@ export class CommitWalker {
   /**
    * The commits after `base` up to `head`, newest first. A merge stands for the commits of its branch.
    * `undefined` if `base` is not among the recent ancestors.
+   * @param signal If it aborts before the history is there, no other stack waits for that history.
    */
   async walk(
     source: SourcePort,
     [base, head]: readonly [string, string],
+    signal: AbortSignal,
   ): Promise<readonly CommitStep[] | undefined> {
-    const history = await source.readHistory?.(head);
+    if (head === this.#slowHead) return undefined;
+    const giveUp = (): void => void (this.#slowHead = head);
+    signal.addEventListener("abort", giveUp);
+    const history = await source
+      .readHistory?.(head)
+      .finally(() => signal.removeEventListener("abort", giveUp));
     const range = history && findRange(history, base, head);
     if (history === undefined || range === undefined) return undefined;
     const steps: CommitStep[] = [];

@@ -5,7 +5,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { ChangeFamily } from "./tracker.ts";
 
-type Registry = Pick<StackRegistry, "children" | "commitWalker" | "get">;
+type Registry = Pick<StackRegistry, "children" | "commitWalker" | "get" | "lastRenders">;
 
 /** The stack, followed by the ancestors whose commits it gets. */
 export function listCommitChain({
@@ -24,6 +24,7 @@ export function openChangeFamily(setup: StackSetup, registry: Registry): ChangeF
   const { name, parent } = setup.config;
   return {
     walker: registry.commitWalker,
+    handedOver: registry.lastRenders,
     listAncestors: () =>
       listCommitChain(setup).flatMap((each) =>
         each.parent && (each.parent.sharesCommit || each.parent.isRemoved)

@@ -1,4 +1,4 @@
-import type { Outcome, Step } from "../../core/changes/extension.ts";
+import { isRendered, type Outcome, type Step } from "../../core/changes/extension.ts";
 import type { Cause } from "../../core/changes/log.ts";
 import { toSummary } from "../../core/changes/status-fields.ts";
 import type { Footprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
@@ -35,10 +35,12 @@ export interface Search {
   readonly mask: (text: string) => string;
 }
 
-interface RangeCommit extends CommitSummary {
+interface Touched {
   readonly isOwn: boolean;
   readonly children: readonly string[];
 }
+
+type RangeCommit = CommitSummary & Touched;
 
 /** The commits after `base` that may have changed a stack, oldest first. One new commit needs no history. */
 export async function searchSteps(
@@ -46,58 +48,54 @@ export async function searchSteps(
   walker: CommitWalker,
   search: Search,
 ): Promise<readonly Step[]> {
-  const { base, childPaths, head, outcome, render } = search;
-  let range: readonly RangeCommit[] | undefined = base === head ? [] : undefined;
+  const { base, head, outcome, render } = search;
+  if (base === head) return toSteps([], [outcome], search);
+  const found: { whole?: Touched; range?: readonly RangeCommit[] | undefined } = {};
   const outcomes = [outcome];
   async function examine(signal: AbortSignal): Promise<void> {
-    range ??= await listRange(ports.source, walker, search);
-    if (range === undefined || search.findDeclaring(range).length > 0) return;
-    for (const { commit } of range.filter(({ isOwn }) => isOwn).slice(1, COMMITS_MAX)) {
+    const { parents, ...newest } = await ports.source.readCommit(head);
+    // An artifact or a local folder has no parents.
+    const isOnlyCommit = parents?.includes(base) ?? true;
+    const isOwn = isOnlyCommit && search.isDecidedByRender;
+    const read =
+      isOwn && search.childPaths.size === 0
+        ? undefined
+        : walker.compare(ports.source, [base, head]);
+    const whole = describeFiles(await read?.catch(tolerate(SourceError)), search);
+    found.whole = { ...whole, isOwn: isOwn || whole.isOwn };
+    found.range = isOnlyCommit
+      ? [{ commit: head, ...summarizeCommit(newest, search.mask), ...found.whole }]
+      : (await walker.walk(ports.source, [base, head], signal))?.map(({ files, ...each }) => ({
+          commit: each.id,
+          ...summarizeCommit(each, search.mask),
+          ...describeFiles(files, search),
+        }));
+    if (found.range === undefined || search.findDeclaring(found.range).length > 0) return;
+    for (const { commit } of found.range.filter((each) => each.isOwn).slice(1, COMMITS_MAX)) {
       const earlier = signal.aborted ? undefined : await render(commit);
       if (earlier === undefined) return;
       outcomes.push(earlier);
     }
   }
   const limit = { timeoutMs: SEARCH_MS, signal: new AbortController().signal };
-  if (range === undefined)
-    await withDeadline(ports.clock, limit, examine).catch(tolerate(SourceError));
-  if (range !== undefined) return toSteps(range, outcomes, search);
+  await withDeadline(ports.clock, limit, examine).catch(tolerate(SourceError));
+  if (found.range !== undefined) return toSteps(found.range, outcomes, search);
+  const { children, isOwn } = found.whole ?? describeFiles(undefined, search);
   // The head may be another team's commit, so neither its message nor its author is shown.
   const cause = { commit: head, subject: "one of these commits", author: "", after: base };
-  return [{ cause, outcome, children: [...childPaths.keys()] }];
+  return [
+    {
+      cause,
+      children,
+      ...((isOwn || (!search.isDecidedByRender && isRendered(outcome))) && { outcome }),
+    },
+  ];
 }
 
-/** Newest first. `undefined` if the history does not lead from `base` to `head`. @throws {SourceError} */
-async function listRange(
-  source: StackSetup["ports"]["source"],
-  walker: CommitWalker,
-  { base, childPaths, head, isDecidedByRender, mask, touchesOwn }: Search,
-): Promise<readonly RangeCommit[] | undefined> {
-  function describeFiles(files: TreeChanges | undefined): Pick<RangeCommit, "children" | "isOwn"> {
-    const touched = [...childPaths].filter(([, paths]) => files?.touches(paths) ?? true);
-    return { isOwn: !files || touchesOwn(files), children: touched.map(([name]) => name) };
-  }
-  async function describeWhole(): Promise<Pick<RangeCommit, "children" | "isOwn">> {
-    return describeFiles(await walker.compare(source, [base, head]).catch(tolerate(SourceError)));
-  }
-  const { parents, ...newest } = await source.readCommit(head);
-  // An artifact or a local folder has no parents.
-  if (parents?.includes(base) ?? true) {
-    const needsFiles = !isDecidedByRender || childPaths.size > 0;
-    const { children, isOwn } = needsFiles ? await describeWhole() : describeFiles(undefined);
-    const summary = { commit: head, ...summarizeCommit(newest, mask) };
-    return [{ ...summary, children, isOwn: isOwn || isDecidedByRender }];
-  }
-  const steps = await walker.walk(source, [base, head]).catch(tolerate(SourceError));
-  if (steps === undefined) {
-    const { children, isOwn } = await describeWhole();
-    return isOwn || children.length > 0 ? undefined : [];
-  }
-  return steps.map(({ files, ...each }) => ({
-    commit: each.id,
-    ...summarizeCommit(each, mask),
-    ...describeFiles(files),
-  }));
+/** Without `files`, anything may have changed. */
+function describeFiles(files: TreeChanges | undefined, search: Search): Touched {
+  const touched = [...search.childPaths].filter(([, paths]) => files?.touches(paths) ?? true);
+  return { isOwn: !files || search.touchesOwn(files), children: touched.map(([name]) => name) };
 }
 
 /** @param outcomes Those of the newest commits that touch the stack's own files. */

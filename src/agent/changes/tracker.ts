@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import type { LRUCache } from "lru-cache";
 import type { Rendered } from "../../core/changes/changed-objects.ts";
 import { contentIdOf, describeSettings } from "../../core/changes/content.ts";
 import { findCreation, findDeclaring, matchFilesOfChildren } from "../../core/changes/declaring.ts";
@@ -14,7 +15,7 @@ import { type ChangeLog, isRejected, parseChangeLog } from "../../core/changes/l
 import { describeLastChange } from "../../core/changes/status-fields.ts";
 import { readChangeLog } from "../../core/changes/stored-log.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
+import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize, once } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -32,6 +33,8 @@ import { type Search, searchSteps } from "./search.ts";
 /** What a stack's log needs to know of the other stacks. */
 export interface ChangeFamily {
   readonly walker: CommitWalker;
+  /** By stack, the last render before it was stopped. */
+  readonly handedOver: LRUCache<string, Rendered>;
   /** The logs of the ancestors whose commits it gets, from its parent on, and the child that each passes them to. */
   readonly listAncestors: () => readonly { child: string; log: ChangeLog | undefined }[];
   readonly listChildPaths: () => Search["childPaths"];
@@ -96,6 +99,15 @@ export class ChangeTracker {
     const log = readChangeLog(changes, state.rollouts, await state.readStatus());
     this.log ??= log;
     this.#isRestored = true;
+    const { handedOver } = this.#deps.family;
+    const rendered = handedOver.get(this.#setup.config.name);
+    handedOver.delete(this.#setup.config.name);
+    if (rendered?.id === log?.valid?.content) this.#rendered = rendered;
+  }
+
+  /** A stack that restarts with new settings then need not read its last render from the cluster. */
+  handOver(): void {
+    this.#deps.family.handedOver.set(this.#setup.config.name, this.#rendered);
   }
 
   /** The text to store in place of `stored`, which stays if only `through` would change. */
@@ -111,7 +123,9 @@ export class ChangeTracker {
     if (result === undefined) return;
     const key = "checkout" in result ? result.checkout : JSON.stringify(result.problems);
     if (this.#examined?.commit === commit && this.#examined.result === key) return;
-    await this.restore();
+    // The pass reports an API error, and the next one examines the commit.
+    await this.restore().catch(tolerate(ClusterError));
+    if (!this.#isRestored) return;
     const { config, ports } = this.#setup;
     const rendered = "checkout" in result ? this.#identify(result.checkout) : undefined;
     const valid = rendered && {
@@ -135,7 +149,7 @@ export class ChangeTracker {
     const log = this.log ?? { through: creation?.commit ?? "", changes: [] };
     const steps =
       log.through === "" ? [await this.#describeFirst(tip)] : await this.#search(log, tip);
-    const isCompared = tip.valid !== undefined || steps.length > 1;
+    const isCompared = (tip.valid ?? declarationsOf(tip.outcome)) !== undefined || steps.length > 1;
     const needsBefore = isCompared && steps.some(({ outcome }) => outcome !== undefined);
     return extendLog(log, {
       through: tip.commit,
@@ -215,7 +229,7 @@ export class ChangeTracker {
   async #readValid({ valid }: ChangeLog): Promise<Rendered | undefined> {
     if (this.#rendered !== undefined || valid === undefined) return this.#rendered;
     const { inputs, loader } = this.#deps;
-    const stored = await loader.readStored(valid);
+    const stored = await loader.readStored(valid).catch(tolerate(ClusterError));
     if (stored !== undefined) return { id: valid.content ?? "", checkout: stored.checkout };
     // A render with other settings would hide what they have changed.
     const { config, ports } = this.#setup;

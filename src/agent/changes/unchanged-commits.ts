@@ -99,7 +99,7 @@ export class UnchangedCommits {
 
   /** Reads the commits between `base` and `tip` whose message matches, and the children declared anew since each. */
   async readHeld(base: string, tip: string, matches: (message: string) => boolean): Promise<void> {
-    const changes = this.#listChanges(tip).filter((each) => !isRejected(each));
+    const changes = this.#listChanges(tip).filter((each) => each.objects ?? !isRejected(each));
     const held = [];
     const changed: string[] = [];
     for (const { id, message } of await this.readRecent(tip)) {

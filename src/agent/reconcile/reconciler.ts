@@ -389,6 +389,7 @@ export class Reconciler {
     const { ports } = this.setup;
     for (const part of [this.cache, this.created, this.planning.otherAgent]) part.close();
     this.source.inputs.close();
+    this.source.changes.handOver();
     this.unregister();
     this.readers.stop();
     await this.flush().catch((error: unknown) => this.setup.background.report(error));

@@ -1,3 +1,4 @@
+import { LRUCache } from "lru-cache";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import type { ToolName } from "../../core/manifests/files/conventions.ts";
@@ -101,6 +102,7 @@ const POLL_MS = 50;
 /** The stacks that run in this process. A stack that waits for another is requeued when that one makes progress. */
 export class StackRegistry {
   readonly commitWalker = new CommitWalker();
+  readonly lastRenders: ChangeFamily["handedOver"] = new LRUCache({ max: 16 });
   /** Caches values that every stack needs about the others, such as their object keys. */
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();

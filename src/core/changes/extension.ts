@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import type { Declarations } from "../config/children/declarations.ts";
-import { listChangedChildren } from "../config/children/newest-declarations.ts";
+import { overlayDeclarations } from "../config/children/newest-declarations.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { toCauseLine } from "../report/history/transitions.ts";
@@ -66,21 +66,32 @@ export function extendLog(log: ChangeLog, extension: Extension): ChangeLog {
   const { arrival, seenAt, steps, through, valid = log.valid } = extension;
   const changes = [...(extension.valid ? withoutRepeated(log.changes, steps) : log.changes)];
   const [head] = changes;
-  let { before } = extension;
-  let rejected = head && isRejected(head) ? extension.rejected : undefined;
+  let rejected = head && isRejected(head) && !extension.valid ? extension.rejected : undefined;
+  let before = rejected ? withDeclarationsOf(rejected, extension.before) : extension.before;
   for (const step of steps) {
     const { cause, children = [], outcome } = step;
-    const own =
-      outcome && describeStep(step, outcome, { before, changes, log, rejected }, extension);
+    const previous = { before, newest: changes[0], log, rejected };
+    const own = outcome && describeStep({ ...step, outcome }, previous, extension);
     const change = own ?? describeChildren(children, changes[0]);
     if (change) changes.unshift({ ...cause, ...change, arrival, seenAt });
-    if (outcome) [before, rejected] = isRendered(outcome) ? [outcome] : [before, outcome];
+    if (outcome === undefined) continue;
+    rejected = isRendered(outcome) ? undefined : outcome;
+    before = isRendered(outcome) ? outcome : withDeclarationsOf(outcome, before);
   }
   const ended = changes.map((each, index) =>
     each === head && index > 0 ? { through: log.through, ...each } : each,
   );
   const isSame = dequal(ended, log.changes);
   return { through, ...(valid && { valid }), changes: isSame ? log.changes : limitChanges(ended) };
+}
+
+/** Children follow the declarations that can be read in an invalid commit. */
+function withDeclarationsOf(
+  { declarations: readable }: Rejected,
+  before: Rendered | undefined,
+): Rendered | undefined {
+  const declarations = overlayDeclarations(before?.checkout.declarations, readable);
+  return before && { ...before, checkout: { ...before.checkout, declarations } };
 }
 
 function describeChildren(
@@ -103,24 +114,19 @@ function withoutRepeated(changes: readonly Change[], steps: readonly Step[]): re
 
 interface Previous {
   readonly log: ChangeLog;
-  readonly changes: readonly Change[];
+  readonly newest: Change | undefined;
   readonly before: Rendered | undefined;
   readonly rejected: Rejected | undefined;
 }
 
 /** `undefined` if the stack is as before. */
 function describeStep(
-  { isDeclaring }: Step,
-  outcome: Outcome,
-  { before, changes: [newest], log, rejected }: Previous,
+  { isDeclaring, outcome }: Step & { readonly outcome: Outcome },
+  previous: Previous,
   extension: Extension,
 ): Pick<Change, "content" | "error" | "more" | "objects" | "only"> | undefined {
-  if (!isRendered(outcome)) {
-    if (rejected && isSameRejection(rejected, outcome)) return undefined;
-    const [problem] = outcome.problems;
-    const error = problem && toCauseLine(describeValidationError(problem), extension.mask);
-    return { content: "", ...(error && { error }) };
-  }
+  if (!isRendered(outcome)) return describeRejection(outcome, previous, extension);
+  const { before, log, newest } = previous;
   const content = outcome.id;
   const isRepair = newest === undefined || isRejected(newest);
   if (before === undefined) {
@@ -128,18 +134,25 @@ function describeStep(
   }
   const changed = describeChangedObjects(before, outcome, extension);
   const { gates = extension.valid?.gates } = log.valid ?? {};
-  const hasNewGates = before === extension.before && gates !== (extension.valid?.gates ?? gates);
+  const hasNewGates =
+    before.id === extension.before?.id && gates !== (extension.valid?.gates ?? gates);
   if (changed.objects.length > 0 || isRepair || hasNewGates) return { content, ...changed };
   return isDeclaring && content !== log.valid?.content
     ? { content, ...changed, only: "settings" }
     : undefined;
 }
 
-/** Only a parent shows what it has besides its errors. */
-function isSameRejection(a: Rejected, b: Rejected): boolean {
-  if (a.declarations === undefined || b.declarations === undefined) return false;
-  return (
-    dequal([a.problems, a.readable], [b.problems, b.readable]) &&
-    listChangedChildren(a.declarations, b.declarations).length === 0
-  );
+/** Only a parent shows what it has besides its errors, so only there a commit can be known to leave it alone. */
+function describeRejection(
+  outcome: Rejected,
+  { before, rejected }: Previous,
+  options: DescribeOptions,
+): Pick<Change, "content" | "error" | "more" | "objects"> | undefined {
+  const { declarations, problems, readable } = outcome;
+  const after = declarations && withDeclarationsOf(outcome, before);
+  const changed = before && after && describeChangedObjects(before, after, options);
+  const isSame = dequal([problems, readable], [rejected?.problems, rejected?.readable]);
+  if (isSame && changed?.objects.length === 0) return undefined;
+  const error = problems[0] && toCauseLine(describeValidationError(problems[0]), options.mask);
+  return { content: "", ...(error && { error }), ...changed };
 }

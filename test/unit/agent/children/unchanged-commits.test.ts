@@ -36,6 +36,7 @@ function declare(a: JsonObject | undefined, b: JsonObject = {}) {
 async function start(settings: JsonObject, a: JsonObject = {}): Promise<Agent> {
   const files = { ...declare(a), ...app("a", "1"), ...app("a", "1", "old"), ...app("b", "1") };
   const agent = await runParent(files, settings);
+  agent.repository("prod").hasParents = true;
   await agent.clock.advance(30_000);
   expect(agent.statusOf("a")?.problems).toEqual([]);
   expect(agent.has("ConfigMap/a/old")).toBe(true);
@@ -249,7 +250,6 @@ test("a trailer that had lapsed before a restart stays so", async () => {
 
 test("a prune within the limit reads no history", async () => {
   const agent = await start({});
-  agent.repository("prod").hasParents = true;
   agent.repository("prod").requests.splice(0);
   await agent.push(CHANGE);
   expect(agent.repository("prod").requests).not.toContain("history");

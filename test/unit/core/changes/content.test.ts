@@ -5,13 +5,15 @@ import { findGeneratedFields } from "../../../../src/core/manifests/inputs/gener
 import { withDigest } from "../../../../src/core/manifests/inputs/render-digest.ts";
 import { digest } from "../../../support/plan/snapshot-builder.ts";
 
+const id = { group: "", kind: "Secret", namespace: "shop", name: "keys" };
+
 /** A checkout of one chart object. */
 function checkoutOf(text: string, password: string) {
   const [body, ...pinned] = [password, "qqq", "zzz"].map((each) => ({
     x: text.replaceAll("%", each),
   }));
   const rendering = { generated: findGeneratedFields(body, pinned) };
-  return { desired: { manifests: [withDigest({ body, rendering }, { plain: digest })] } };
+  return { desired: { manifests: [withDigest({ id, body, rendering }, { plain: digest })] } };
 }
 
 test("commits differ if a line with a generated value is added, but not if only the value differs", () => {
