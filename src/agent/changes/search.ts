@@ -1,4 +1,4 @@
-import { isRendered, type Outcome, type Step } from "../../core/changes/extension.ts";
+import { type ChangeStep, isRendered, type RenderOutcome } from "../../core/changes/extension.ts";
 import type { Cause } from "../../core/changes/log.ts";
 import { toSummary } from "../../core/changes/status-fields.ts";
 import type { Footprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
@@ -22,7 +22,7 @@ export interface Search {
   /** The newest commit at which the stack is known to be as before. */
   readonly base: string;
   readonly head: string;
-  readonly outcome: Outcome;
+  readonly outcome: RenderOutcome;
   readonly touchesOwn: (files: TreeChanges) => boolean;
   /** By child, the paths that it and its descendants read. */
   readonly childPaths: ReadonlyMap<string, Footprint>;
@@ -31,7 +31,7 @@ export interface Search {
   /** Finds the commits that changed the stack's declaration. It gets those of the range, newest first. */
   readonly findDeclaring: (range: readonly CommitSummary[]) => readonly CommitSummary[];
   /** `undefined` if the commit cannot be rendered for now. */
-  readonly render: (commit: string) => Promise<Outcome | undefined>;
+  readonly render: (commit: string) => Promise<RenderOutcome | undefined>;
   readonly mask: (text: string) => string;
 }
 
@@ -47,7 +47,7 @@ export async function searchSteps(
   { ports }: Pick<StackSetup, "ports">,
   walker: CommitWalker,
   search: Search,
-): Promise<readonly Step[]> {
+): Promise<readonly ChangeStep[]> {
   const { base, head, outcome, render } = search;
   if (base === head) return toSteps([], [outcome], search);
   const found: { whole?: Touched; range?: readonly RangeCommit[] | undefined } = {};
@@ -101,9 +101,9 @@ function describeFiles(files: TreeChanges | undefined, search: Search): Touched 
 /** @param outcomes Those of the newest commits that touch the stack's own files. */
 function toSteps(
   range: readonly RangeCommit[],
-  outcomes: readonly Outcome[],
+  outcomes: readonly RenderOutcome[],
   { base, findDeclaring, outcome }: Search,
-): readonly Step[] {
+): readonly ChangeStep[] {
   const declaring = findDeclaring(range);
   const inRange = range.filter(
     ({ commit, isOwn }) => isOwn || declaring.some((each) => each.commit === commit),
@@ -118,7 +118,7 @@ function toSteps(
     }));
   }
   const rest = inRange.slice(outcomes.length - 1);
-  return range.toReversed().flatMap((each): readonly Step[] => {
+  return range.toReversed().flatMap((each): readonly ChangeStep[] => {
     const own = { outcome: outcomes[inRange.indexOf(each)], children: each.children };
     if (rest.length < 2 || each !== rest[0]) return [{ cause: toSummary(each), ...own }];
     return toCauses(rest).map((cause) => ({ cause: { ...cause, after: base }, ...own }));

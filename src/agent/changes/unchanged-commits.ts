@@ -1,15 +1,19 @@
-import { type Change, isRejected, listChangesUpTo, STACK_PREFIX } from "../../core/changes/log.ts";
+import {
+  isRejected,
+  type LoggedChange,
+  listChangesUpTo,
+  STACK_PREFIX,
+} from "../../core/changes/log.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
+import type { Checkout } from "../../core/revisions/checkout.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { withDeadline } from "../runtime/timers.ts";
-import type { Checkout } from "../source/checkout.ts";
 import type { StateStore } from "../state/store.ts";
 import type { CommitWalker, RecentCommit } from "./commit-walker.ts";
-import { listCommitChain } from "./family.ts";
 import type { ChangeTracker } from "./tracker.ts";
 
 /** How long a slow Git server may delay a pass. */
@@ -112,13 +116,13 @@ export class UnchangedCommits {
     this.held = held;
   }
 
-  #listChanges(commit: string): readonly Change[] {
+  #listChanges(commit: string): readonly LoggedChange[] {
     const { log } = this.#stack.source.changes;
     return log ? listChangesUpTo(log, commit) : [];
   }
 
   /** The declaration of a child is no part of its parent. */
-  #isOwn({ more, objects = [], only }: Change): boolean {
+  #isOwn({ more, objects = [], only }: LoggedChange): boolean {
     const self = STACK_PREFIX + this.#setup.config.name;
     if (only === "children") return false;
     if (objects.length === 0 || more !== undefined) return true;
@@ -132,4 +136,17 @@ export class UnchangedCommits {
     const tips = listCommitChain(this.#setup).map((it) => this.#stacks.get(it.name)?.source.tip);
     return tips.findLast((tip) => this.#stacks.children.hasRendered(config, tip ?? "")) ?? commit;
   }
+}
+
+/** The stack, followed by the ancestors whose commits it gets. */
+export function listCommitChain({
+  config,
+  stacks,
+}: Pick<StackSetup, "config" | "stacks">): readonly StackConfig[] {
+  const chain = [config];
+  for (const { parent } of chain) {
+    const next = parent?.sharesCommit ? stacks.current.get(parent.name) : undefined;
+    if (next !== undefined) chain.push(next);
+  }
+  return chain;
 }

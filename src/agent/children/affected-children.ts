@@ -63,14 +63,10 @@ export function findUntouched(
 ): ReadonlyMap<string, string> {
   const untouched = new Map<string, string>();
   const record = family.recordOf(parent);
-  // One commit of a push may undo another, and the child's log must have both.
-  const touched = listTouchedChildren(
-    family.running(parent)?.source.changes.log,
-    changes?.commit ?? "",
-  );
-  for (const { name, children } of listFollowers(parent, family)) {
-    const child = touched.has(name) ? undefined : family.running(name);
-    if (child === undefined || changes === undefined || needsCommit(child, changes)) continue;
+  if (changes === undefined) return untouched;
+  for (const { name, children } of listUntouchedFollowers(parent, changes.commit, family)) {
+    const child = family.running(name);
+    if (child === undefined || needsCommit(child, changes)) continue;
     // The changes are those since the parent's commit, which a released child has left.
     const commit = record.released.has(name)
       ? undefined
@@ -85,6 +81,16 @@ export function findUntouched(
     untouched.set(name, commit);
   }
   return untouched;
+}
+
+/** One commit of a push may undo another, and a child's log must have both. */
+function listUntouchedFollowers(
+  parent: string,
+  tip: string,
+  family: Family,
+): readonly StackConfig[] {
+  const touched = listTouchedChildren(family.running(parent)?.source.changes.log, tip);
+  return listFollowers(parent, family).filter(({ name }) => !touched.has(name));
 }
 
 /**

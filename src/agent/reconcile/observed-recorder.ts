@@ -46,7 +46,7 @@ type Records = readonly RolloutRecord[];
 const CANDIDATES_MAX = 5;
 
 interface Deps extends ObserverDeps {
-  readonly source: Pick<SourceTracker, "earlierManifests" | "loader">;
+  readonly source: Pick<SourceTracker, "changes" | "earlierManifests" | "loader">;
   readonly state: Pick<InheritingStateStore, "current" | "suspension" | "write">;
 }
 

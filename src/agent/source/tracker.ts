@@ -23,6 +23,7 @@ import { Trigger } from "../runtime/trigger.ts";
 import type { StateStore } from "../state/store.ts";
 import { ChartTracker } from "./chart-tracker.ts";
 import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
+import { openEarlierContent } from "./earlier-content.ts";
 import { EarlierManifests } from "./earlier-manifests.ts";
 import { HeldDeclarations } from "./held-declarations.ts";
 import type { Inputs } from "./input-history.ts";
@@ -149,10 +150,9 @@ export class SourceTracker {
     this.#logins = new LoginRetention(setup, { ...deps, inputs });
     this.chart = new ChartTracker(setup, deps);
     this.changes = new ChangeTracker(setup, {
+      ...openEarlierContent({ inputs, loader, renderer }),
       state,
-      inputs,
-      loader,
-      renderer,
+      mask: (text) => inputs.secrets.mask(setup.mask.apply(text)),
       family: deps.changeFamily,
     });
     this.pins = new Pins(setup, deps, { inputs, renderer, loader, restorer });

@@ -1,11 +1,20 @@
 import { changeOf } from "../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { CommitSummary } from "../report/documents/stack-change.ts";
-import { type Change, type ChangedObject, isRejected, listChangesUpTo, mayChange } from "./log.ts";
+import {
+  type ChangedObject,
+  isRejected,
+  type LoggedChange,
+  listChangesUpTo,
+  mayChange,
+} from "./log.ts";
 import { type History, toSummary } from "./status-fields.ts";
 
 /** The changes by commits that a rollout brought, newest first. Empty if the log does not have them. */
-export function listChangesOf(record: RolloutRecord, { log, records }: History): readonly Change[] {
+export function listChangesOf(
+  record: RolloutRecord,
+  { log, records }: History,
+): readonly LoggedChange[] {
   if (log === undefined || record.trigger === "rollback") return [];
   const previous = records.find(({ number }) => number < record.number);
   const earlier = new Set(previous && listChangesUpTo(log, previous.commit));
@@ -24,7 +33,7 @@ export function listAuthors(
   history: History,
 ): readonly CommitSummary[] {
   const changes = listChangesOf(record, history);
-  function weigh(change: Change): number {
+  function weigh(change: LoggedChange): number {
     const object: ChangedObject | undefined = change.objects?.find((each) => each.id === id);
     if (object === undefined) return mayChange(change, id) ? 1 : -1;
     return object.pods ? 1 + Number(object.images !== undefined) : 0;

@@ -7,8 +7,8 @@ import type { JsonObject } from "../model/object/json.ts";
 import { podTemplateOrPodOf } from "../model/object/kind-family.ts";
 import { objectKey } from "../model/object/object-id.ts";
 import { listImages } from "../rollout/versions/image-history.ts";
-import { type Content, pairChangedManifests, toolBodiesOf } from "./content.ts";
-import { type Change, type ChangedObject, OBJECTS_MAX, STACK_PREFIX } from "./log.ts";
+import { pairChangedManifests, type RenderedContent, toolBodiesOf } from "./content.ts";
+import { type ChangedObject, type LoggedChange, OBJECTS_MAX, STACK_PREFIX } from "./log.ts";
 
 const IMAGES_MAX = 5;
 const DIGEST_LENGTH = 8;
@@ -18,7 +18,7 @@ const NO_DECLARATIONS: Declarations = { children: [], isComplete: true };
 /** A valid render, with its content id. */
 export interface Rendered {
   readonly id: string;
-  readonly checkout: Content;
+  readonly checkout: RenderedContent;
 }
 
 export interface DescribeOptions {
@@ -32,7 +32,7 @@ export function describeChangedObjects(
   before: Rendered,
   after: Rendered,
   options: DescribeOptions,
-): Required<Pick<Change, "objects">> & Pick<Change, "more"> {
+): Required<Pick<LoggedChange, "objects">> & Pick<LoggedChange, "more"> {
   const pairs = pairChangedManifests(before.checkout, after.checkout);
   const workloads = new Set(pairs.filter(([, a, b]) => changesPods(a?.body, b?.body)));
   const manifests = [...new Set([...workloads, ...pairs])].slice(0, OBJECTS_MAX).map((pair) => {

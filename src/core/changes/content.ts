@@ -16,7 +16,7 @@ import { annotationOf } from "../model/object/live-object.ts";
 import { objectKey } from "../model/object/object-id.ts";
 
 /** What a render gives a stack. */
-export interface Content {
+export interface RenderedContent {
   readonly desired: { readonly manifests: readonly Manifest[] };
   readonly declarations?: Declarations | undefined;
   readonly footprint?: Footprint;
@@ -27,7 +27,7 @@ export interface Content {
  * and at every commit that changes none of them.
  */
 export function contentIdOf(
-  { declarations, desired: { manifests } }: Content,
+  { declarations, desired: { manifests } }: RenderedContent,
   config: StackConfig,
   digest: Digest,
 ): string {
@@ -55,7 +55,8 @@ export function describeSettings(
 }
 
 /** An id is not keyed, so it leaves out the settings that may have secrets. The objects show their effect. */
-function listSettings({ parent, withheldTexts: _, ...settings }: StackConfig): object {
+function listSettings(config: StackConfig): object {
+  const { parent, withheldTexts: _, ...settings } = config;
   const { helm: __, kustomize: ___, substitute: ____, ...others } = settings;
   return parent?.secrets?.length ? others : settings;
 }
@@ -100,7 +101,7 @@ export function mayContainSecret({ secrets = [], problems = [] }: ToolObject): b
 }
 
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
-export function haveSameContent(a: Content, b: Content): boolean {
+export function haveSameContent(a: RenderedContent, b: RenderedContent): boolean {
   return (
     haveSameObjects(a, b) &&
     dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
@@ -108,14 +109,14 @@ export function haveSameContent(a: Content, b: Content): boolean {
   );
 }
 
-export function haveSameObjects(a: Content, b: Content): boolean {
+export function haveSameObjects(a: RenderedContent, b: RenderedContent): boolean {
   return pairChangedManifests(a, b).length === 0;
 }
 
 /** The objects that differ, or that only one side has. */
 export function pairChangedManifests(
-  a: Content,
-  b: Content,
+  a: RenderedContent,
+  b: RenderedContent,
 ): readonly (readonly [key: string, before: Manifest | undefined, after: Manifest | undefined])[] {
   // A render reuses the manifests of unchanged files, so only the others need an index.
   const [before, after] = [differingFrom(a, b), differingFrom(b, a)];
@@ -124,28 +125,35 @@ export function pairChangedManifests(
     .filter(([, earlier, later]) => earlier === undefined || !isSameManifest(earlier, later));
 }
 
-function differingFrom(a: Content, b: Content): ReadonlyMap<string, Manifest> {
+function differingFrom(a: RenderedContent, b: RenderedContent): ReadonlyMap<string, Manifest> {
   const manifests = a.desired.manifests.filter((it, index) => it !== b.desired.manifests[index]);
   return manifestsByKey({ desired: { manifests } });
 }
 
-export function manifestsByKey({ desired }: Content): ReadonlyMap<string, Manifest> {
+export function manifestsByKey({ desired }: RenderedContent): ReadonlyMap<string, Manifest> {
   return new Map(desired.manifests.map((each) => [objectKey(each.id), each]));
 }
 
 /** The children whose declaration differs, or is in only one of the checkouts. */
-export function findChildrenWithChangedDeclaration(a: Content, b: Content): readonly string[] {
+export function findChildrenWithChangedDeclaration(
+  a: RenderedContent,
+  b: RenderedContent,
+): readonly string[] {
   const [before, after] = [declarationsByName(a), declarationsByName(b)];
   return [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !haveSameSettings(before.get(name), after.get(name)),
   );
 }
 
-export function declarationsByName({ declarations }: Content): ReadonlyMap<string, Declaration> {
+export function declarationsByName({
+  declarations,
+}: RenderedContent): ReadonlyMap<string, Declaration> {
   return new Map(declarations?.children.map((each) => [each.name, each]));
 }
 
-export function toolBodiesOf({ declarations }: Content): ReadonlyMap<string, ToolObject["body"]> {
+export function toolBodiesOf({
+  declarations,
+}: RenderedContent): ReadonlyMap<string, ToolObject["body"]> {
   return new Map(declarations?.toolObjects?.map(({ id, body }) => [objectKey(id), body]));
 }
 

@@ -1,10 +1,15 @@
+import type { StackConfig } from "../config/agent-config.ts";
 import { type Declarations, pathsInDeclaration } from "../config/children/declarations.ts";
+import type { TreeChanges } from "../manifests/files/footprint.ts";
 import { ancestorsOf, isWithin, normalizeFolder } from "../manifests/files/source-tree.ts";
+import { once } from "../model/base/memoize.ts";
 import type { CommitSummary } from "../report/documents/stack-change.ts";
-import { type Change, type ChangeLog, isMadeBy, mayChange, STACK_PREFIX } from "./log.ts";
+import type { Rendered } from "./changed-objects.ts";
+import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
+import { type ChangeLog, isMadeBy, type LoggedChange, mayChange, STACK_PREFIX } from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
-interface Ancestor {
+export interface Ancestor {
   readonly child: string;
   /** Absent if a command has opened the stack alone. */
   readonly log: ChangeLog | undefined;
@@ -34,21 +39,34 @@ export function findDeclaring(
 }
 
 /** The change of a parent that last added a child, unless its declaration has changed since. */
-export function findCreation(log: ChangeLog | undefined, child: string): Change | undefined {
+export function findCreation([parent]: readonly Ancestor[]): LoggedChange | undefined {
+  const { child = "", log } = parent ?? {};
   const found = log?.changes.find((each) => mayDeclare(each, child));
   const object = found?.objects?.find(({ id }) => id === STACK_PREFIX + child);
   return object && object.before === undefined ? found : undefined;
 }
 
-function mayDeclare(change: Change, child: string): boolean {
+function mayDeclare(change: LoggedChange, child: string): boolean {
   return !change.isInput && change.only === undefined && mayChange(change, STACK_PREFIX + child);
 }
 
-/**
- * Tells whether a file lies in the folder of a child that a parent declares before and after some commits. A
- * change of such a file needs no render of the parent.
- */
-export function matchFilesOfChildren(
+/** Tells whether a commit between two renders touches a stack's own files. */
+export function matchOwnFiles(
+  before: Rendered | undefined,
+  after: RenderOutcome,
+  { parent, source }: Pick<StackConfig, "parent" | "source">,
+): (files: TreeChanges) => boolean {
+  const folder = parent?.isChartOnly ? [] : [normalizeFolder(source.path)];
+  const now = isRendered(after) ? (after.checkout.footprint ?? ["."]) : folder;
+  const paths = [...now, ...(before?.checkout.footprint ?? [])];
+  const isOfChild = once(() =>
+    matchFilesOfChildren(before?.checkout.declarations, declarationsOf(after), source.path),
+  );
+  return (files) => files.touchesExcept(paths, (file) => isOfChild()(file));
+}
+
+/** A file in the folder of a child that both renders declare needs no render of the parent. */
+function matchFilesOfChildren(
   before: Declarations | undefined,
   after: Declarations | undefined,
   parentPath: string,

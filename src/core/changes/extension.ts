@@ -3,15 +3,13 @@ import type { Declarations } from "../config/children/declarations.ts";
 import { overlayDeclarations } from "../config/children/newest-declarations.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
-import { toCauseLine } from "../report/history/transitions.ts";
-import { describeValidationError } from "../report/messages/errors.ts";
 import { type DescribeOptions, describeChangedObjects, type Rendered } from "./changed-objects.ts";
 import {
   type Cause,
-  type Change,
   type ChangeLog,
   isMadeBy,
   isRejected,
+  type LoggedChange,
   limitChanges,
   OBJECTS_MAX,
   STACK_PREFIX,
@@ -24,37 +22,55 @@ export interface Rejected {
   readonly declarations?: Declarations | undefined;
 }
 
-export type Outcome = Rendered | Rejected;
+export type RenderOutcome = Rendered | Rejected;
 
 /** A commit or input that may have changed a stack. */
-export interface Step {
+export interface ChangeStep {
   readonly cause: Cause;
   /** Absent if it touched none of the stack's own files. */
-  readonly outcome?: Outcome | undefined;
+  readonly outcome?: RenderOutcome | undefined;
   /** The children whose files it touched, or those of their descendants. */
   readonly children?: readonly string[];
   /** It changed the stack's declaration. */
   readonly isDeclaring?: boolean;
 }
 
-/** What a stack has found at a new tip, or with new inputs. */
-export interface Extension extends DescribeOptions, Pick<Change, "arrival" | "seenAt"> {
-  readonly through: string;
-  /** Set if the tip is valid. */
-  readonly valid: ChangeLog["valid"];
-  /** The render of the log's `valid`, if it can be had. */
-  readonly before: Rendered | undefined;
-  /** The previous tip's errors, if this process has seen them. */
-  readonly rejected?: Rejected | undefined;
-  /** Oldest first. */
-  readonly steps: readonly Step[];
+/** A stack's tip, with the digests of the settings and the id of the inputs that it was rendered with. */
+export interface ExaminedTip {
+  readonly commit: string;
+  readonly outcome: RenderOutcome;
+  readonly inputs?: string | undefined;
+  readonly settings: string;
+  readonly gates: string;
+  readonly hasInvalidDeclaration: boolean;
 }
 
-export function isRendered(outcome: Outcome): outcome is Rendered {
+/** What a stack has found at a new tip, or with new inputs. */
+interface Extension extends DescribeOptions, Pick<LoggedChange, "arrival" | "seenAt"> {
+  readonly tip: ExaminedTip;
+  /** Oldest first. */
+  readonly steps: readonly ChangeStep[];
+  /** The render of the log's `valid`, if it can be had. */
+  readonly before: Rendered | undefined;
+  /** The outcome of the previous tip, if this process has seen it. */
+  readonly previous: RenderOutcome | undefined;
+  readonly explain: (problem: Problem) => string;
+}
+
+/** What a stack is between two steps. */
+interface Position {
+  readonly changes: readonly LoggedChange[];
+  readonly before: Rendered | undefined;
+  readonly rejected?: Rejected | undefined;
+}
+
+type Effect = Pick<LoggedChange, "content" | "error" | "more" | "objects" | "only">;
+
+export function isRendered(outcome: RenderOutcome): outcome is Rendered {
   return "id" in outcome;
 }
 
-export function declarationsOf(outcome: Outcome): Declarations | undefined {
+export function declarationsOf(outcome: RenderOutcome): Declarations | undefined {
   return (isRendered(outcome) ? outcome.checkout : outcome).declarations;
 }
 
@@ -63,26 +79,39 @@ export function declarationsOf(outcome: Outcome): Declarations | undefined {
  * tip replace the rejections that they repeat.
  */
 export function extendLog(log: ChangeLog, extension: Extension): ChangeLog {
-  const { arrival, seenAt, steps, through, valid = log.valid } = extension;
-  const changes = [...(extension.valid ? withoutRepeated(log.changes, steps) : log.changes)];
-  const [head] = changes;
-  let rejected = head && isRejected(head) && !extension.valid ? extension.rejected : undefined;
-  let before = rejected ? withDeclarationsOf(rejected, extension.before) : extension.before;
-  for (const step of steps) {
-    const { cause, children = [], outcome } = step;
-    const previous = { before, newest: changes[0], log, rejected };
-    const own = outcome && describeStep({ ...step, outcome }, previous, extension);
-    const change = own ?? describeChildren(children, changes[0]);
-    if (change) changes.unshift({ ...cause, ...change, arrival, seenAt });
-    if (outcome === undefined) continue;
-    rejected = isRendered(outcome) ? undefined : outcome;
-    before = isRendered(outcome) ? outcome : withDeclarationsOf(outcome, before);
-  }
+  const { arrival, before, previous, seenAt, steps, tip } = extension;
+  const { commit, gates, inputs, outcome, settings } = tip;
+  const kept = isRendered(outcome) ? withoutRepeated(log.changes, steps) : log.changes;
+  const start = moveTo(kept[0] && isRejected(kept[0]) ? previous : undefined, {
+    changes: kept,
+    before,
+  });
+  const { changes } = steps.reduce((position, step) => {
+    const effect =
+      describeEffect(step, position, log, extension) ?? describeChildren(step, position);
+    const added = effect ? [{ ...step.cause, ...effect, arrival, seenAt }] : [];
+    return moveTo(step.outcome, { ...position, changes: [...added, ...position.changes] });
+  }, start);
   const ended = changes.map((each, index) =>
-    each === head && index > 0 ? { through: log.through, ...each } : each,
+    index > 0 && each === kept[0] ? { through: log.through, ...each } : each,
   );
+  const valid = isRendered(outcome)
+    ? { commit, inputs, content: outcome.id, settings, gates }
+    : log.valid;
   const isSame = dequal(ended, log.changes);
-  return { through, ...(valid && { valid }), changes: isSame ? log.changes : limitChanges(ended) };
+  return {
+    through: commit,
+    ...(valid && { valid }),
+    changes: isSame ? log.changes : limitChanges(ended),
+  };
+}
+
+function moveTo(outcome: RenderOutcome | undefined, position: Position): Position {
+  const { before, changes } = position;
+  if (outcome === undefined) return position;
+  return isRendered(outcome)
+    ? { changes, before: outcome }
+    : { changes, before: withDeclarationsOf(outcome, before), rejected: outcome };
 }
 
 /** Children follow the declarations that can be read in an invalid commit. */
@@ -95,15 +124,18 @@ function withDeclarationsOf(
 }
 
 function describeChildren(
-  children: readonly string[],
-  newest: Change | undefined,
-): Pick<Change, "content" | "objects" | "only"> | undefined {
+  { children = [] }: ChangeStep,
+  { changes }: Position,
+): Effect | undefined {
   const objects = children.slice(0, OBJECTS_MAX).map((name) => ({ id: STACK_PREFIX + name }));
-  const { content = "unknown" } = newest ?? {};
+  const { content = "unknown" } = changes[0] ?? {};
   return objects.length > 0 ? { content, objects, only: "children" } : undefined;
 }
 
-function withoutRepeated(changes: readonly Change[], steps: readonly Step[]): readonly Change[] {
+function withoutRepeated(
+  changes: readonly LoggedChange[],
+  steps: readonly ChangeStep[],
+): readonly LoggedChange[] {
   const count = changes.findIndex((each) => !isRejected(each));
   return changes.filter(
     (each, index) =>
@@ -112,47 +144,44 @@ function withoutRepeated(changes: readonly Change[], steps: readonly Step[]): re
   );
 }
 
-interface Previous {
-  readonly log: ChangeLog;
-  readonly newest: Change | undefined;
-  readonly before: Rendered | undefined;
-  readonly rejected: Rejected | undefined;
-}
-
-/** `undefined` if the stack is as before. */
-function describeStep(
-  { isDeclaring, outcome }: Step & { readonly outcome: Outcome },
-  previous: Previous,
+/** `undefined` if the stack itself is as before. */
+function describeEffect(
+  { isDeclaring, outcome }: ChangeStep,
+  position: Position,
+  { valid }: ChangeLog,
   extension: Extension,
-): Pick<Change, "content" | "error" | "more" | "objects" | "only"> | undefined {
-  if (!isRendered(outcome)) return describeRejection(outcome, previous, extension);
-  const { before, log, newest } = previous;
+): Effect | undefined {
+  if (outcome === undefined) return undefined;
+  if (!isRendered(outcome)) return describeRejection(outcome, position, extension);
+  const {
+    before,
+    changes: [newest],
+  } = position;
+  const { tip } = extension;
   const content = outcome.id;
   const isRepair = newest === undefined || isRejected(newest);
-  if (before === undefined) {
-    return isRepair || content !== log.valid?.content ? { content } : undefined;
-  }
-  const changed = describeChangedObjects(before, outcome, extension);
-  const { gates = extension.valid?.gates } = log.valid ?? {};
-  const hasNewGates =
-    before.id === extension.before?.id && gates !== (extension.valid?.gates ?? gates);
-  if (changed.objects.length > 0 || isRepair || hasNewGates) return { content, ...changed };
-  return isDeclaring && content !== log.valid?.content
-    ? { content, ...changed, only: "settings" }
-    : undefined;
+  const isNew = content !== valid?.content;
+  if (before === undefined) return isRepair || isNew ? { content } : undefined;
+  const changed = { content, ...describeChangedObjects(before, outcome, extension) };
+  if (changed.objects.length > 0 || isRepair || hasNewGates(outcome, tip, valid)) return changed;
+  return isDeclaring && isNew ? { ...changed, only: "settings" } : undefined;
+}
+
+/** Such settings may let the same objects roll out. They count for the last step. */
+function hasNewGates(outcome: Rendered, tip: ExaminedTip, valid: ChangeLog["valid"]): boolean {
+  return outcome === tip.outcome && (valid?.gates ?? tip.gates) !== tip.gates;
 }
 
 /** Only a parent shows what it has besides its errors, so only there a commit can be known to leave it alone. */
 function describeRejection(
   outcome: Rejected,
-  { before, rejected }: Previous,
-  options: DescribeOptions,
-): Pick<Change, "content" | "error" | "more" | "objects"> | undefined {
+  { before, rejected }: Position,
+  extension: Extension,
+): Effect | undefined {
   const { declarations, problems, readable } = outcome;
   const after = declarations && withDeclarationsOf(outcome, before);
-  const changed = before && after && describeChangedObjects(before, after, options);
+  const changed = before && after && describeChangedObjects(before, after, extension);
   const isSame = dequal([problems, readable], [rejected?.problems, rejected?.readable]);
   if (isSame && changed?.objects.length === 0) return undefined;
-  const error = problems[0] && toCauseLine(describeValidationError(problems[0]), options.mask);
-  return { content: "", ...(error && { error }), ...changed };
+  return { content: "", ...(problems[0] && { error: extension.explain(problems[0]) }), ...changed };
 }

@@ -54,7 +54,7 @@ const changeSchema = causeSchema.extend({
   /** The last tip that the stack had before its next change. */
   through: z.string().exactOptional(),
 });
-export type Change = ReadonlyOutput<typeof changeSchema>;
+export type LoggedChange = ReadonlyOutput<typeof changeSchema>;
 
 const changeLogSchema = z.object({
   /** The newest commit that was examined. */
@@ -80,29 +80,32 @@ export function parseChangeLog(text = ""): ChangeLog | undefined {
 }
 
 /** Drops the oldest changes beyond the log's limits. */
-export function limitChanges(changes: readonly Change[]): readonly Change[] {
+export function limitChanges(changes: readonly LoggedChange[]): readonly LoggedChange[] {
   const dropped = new Set(changes.filter((it) => it.only === "children").slice(FOR_CHILDREN_MAX));
   const kept = changes.filter((each) => !dropped.has(each)).slice(0, CHANGES_MAX);
   return takeFitting(kept, BYTES_MAX, (each) => JSON.stringify(each));
 }
 
 /** Whether the stack was invalid after the change. */
-export function isRejected({ content }: Change): boolean {
+export function isRejected({ content }: LoggedChange): boolean {
   return content === "";
 }
 
 /** Whether the commit has made this change, or may have. */
-export function isMadeBy({ commit, isInput, others = [] }: Change, id: string): boolean {
+export function isMadeBy({ commit, isInput, others = [] }: LoggedChange, id: string): boolean {
   return isInput !== true && (commit === id || others.some((each) => each.commit === id));
 }
 
 /** Whether the change concerns the object, or may do so. */
-export function mayChange({ more, objects }: Change, id: string): boolean {
+export function mayChange({ more, objects }: LoggedChange, id: string): boolean {
   return objects === undefined || more !== undefined || objects.some((each) => each.id === id);
 }
 
 /** The changes up to a commit that the stack has had as its tip. Empty if the log does not reach back so far. */
-export function listChangesUpTo({ changes, through }: ChangeLog, at: string): readonly Change[] {
+export function listChangesUpTo(
+  { changes, through }: ChangeLog,
+  at: string,
+): readonly LoggedChange[] {
   if (at === through) return changes;
   const index = changes.findIndex((each) => [each.commit, each.arrival, each.through].includes(at));
   return index < 0 ? [] : changes.slice(index);

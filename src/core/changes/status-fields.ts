@@ -7,7 +7,7 @@ import {
   type TrackedChange,
 } from "../report/documents/stack-change.ts";
 import type { StackStatus } from "../report/documents/status-document.ts";
-import { type Change, type ChangeLog, isRejected, listChangesUpTo } from "./log.ts";
+import { type ChangeLog, isRejected, type LoggedChange, listChangesUpTo } from "./log.ts";
 
 // The views of a stack's log that its status and its rollouts' records have.
 
@@ -86,6 +86,6 @@ export function describeLastChange(log: ChangeLog): StackStatus["lastChange"] {
   return found && { commit: found.arrival, digest: digestOf(found), seenAt: found.seenAt };
 }
 
-function digestOf(change: Change): string {
+function digestOf(change: LoggedChange): string {
   return isRejected(change) ? change.commit : change.content;
 }

@@ -2,7 +2,7 @@ import { changeOf } from "../report/documents/named-commit.ts";
 import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { StackChange } from "../report/documents/stack-change.ts";
 import type { StackStatus } from "../report/documents/status-document.ts";
-import { type Change, type ChangeLog, parseChangeLog } from "./log.ts";
+import { type ChangeLog, type LoggedChange, parseChangeLog } from "./log.ts";
 
 /**
  * The log in a stack's state. Where that has none, its rollouts and its status give a rough one, which knows
@@ -33,7 +33,7 @@ export function readChangeLog(
   };
 }
 
-function fromRollout(record: RolloutRecord): Change {
+function fromRollout(record: RolloutRecord): LoggedChange {
   const { commit, content = "unknown", start, trigger, versions } = record;
   const objects = versions.map(({ after, before, id }) => ({
     id,

@@ -61,16 +61,20 @@ function describeChange(
   }
   const own = suspectOf(rollout, hasNewPods ? "its pods" : "it", history, object.id);
   const read = source && suspectOf(source.rollout, source.id, history, source.id);
-  const isUnread = read !== undefined && read.rollout <= rollout && read.commit !== own.commit;
-  const unread = `, which are the first to start with the change of ${read?.change} in ${shortCommit(read?.commit ?? "")}`;
   return {
-    ...own,
-    ...(isUnread && { change: own.change + unread }),
-    ...(isUnread && read.rollout === rollout && { others: [...(own.peers ?? []), read.commit] }),
+    ...(read ? withUnreadChange(own, read) : own),
     ...(changedAt && { changedAtMs: Date.parse(changedAt) }),
     ...(earlierPodsSince && { earlierPodsSinceMs: Date.parse(earlierPodsSince) }),
     containers: source === undefined ? containers : undefined,
   };
+}
+
+/** New pods may be the first to start with another commit's change of what they read. */
+function withUnreadChange(own: Suspect, read: Suspect): Suspect {
+  if (read.rollout > own.rollout || read.commit === own.commit) return own;
+  const change = `${own.change}, which are the first to start with the change of ${read.change} in ${shortCommit(read.commit)}`;
+  const isTogether = read.rollout === own.rollout;
+  return { ...own, change, ...(isTogether && { others: [...(own.peers ?? []), read.commit] }) };
 }
 
 /** The suspected rollout of a workload that a rollback has not changed, such as a database that it keeps. */

@@ -8,10 +8,11 @@ type Records = readonly RolloutRecord[];
 
 /** During a rollback, names the changes at its two ends, and describes the one that it took back. */
 export function withUndone(
-  { undone: _, ...status }: StackStatus,
+  stack: StackStatus,
   records: Records,
   { follows, span }: Pick<StoredRollback, "follows" | "span"> = {},
 ): StackStatus {
+  const { undone: _, ...status } = stack;
   const { rollback } = status;
   if (rollback === undefined) return status;
   const [toChange, fromChange] = (["to", "from"] as const).map((end) => {

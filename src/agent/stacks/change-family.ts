@@ -1,23 +1,16 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
+import type { ChangeFamily } from "../changes/tracker.ts";
+import { listCommitChain } from "../changes/unchanged-commits.ts";
+import type { ChildStacks } from "../children/child-stacks.ts";
+import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { StackRegistry } from "../stacks/registry.ts";
-import type { ChangeFamily } from "./tracker.ts";
 
-type Registry = Pick<StackRegistry, "children" | "commitWalker" | "get" | "lastRenders">;
-
-/** The stack, followed by the ancestors whose commits it gets. */
-export function listCommitChain({
-  config,
-  stacks,
-}: Pick<StackSetup, "config" | "stacks">): readonly StackConfig[] {
-  const chain = [config];
-  for (const { parent } of chain) {
-    const next = parent?.sharesCommit ? stacks.current.get(parent.name) : undefined;
-    if (next !== undefined) chain.push(next);
-  }
-  return chain;
+interface Registry {
+  readonly children: Pick<ChildStacks, "feedOf" | "tree">;
+  readonly commitWalker: ChangeFamily["walker"];
+  readonly lastRenders: ChangeFamily["handedOver"];
+  get(name: string): Pick<RunningStack, "source"> | undefined;
 }
 
 export function openChangeFamily(setup: StackSetup, registry: Registry): ChangeFamily {
