@@ -18,6 +18,7 @@ const SCRIPT_ROOT = new URL("../../dist/", import.meta.url);
 export const PAGE_SCRIPTS = [
   "web/page/page.js",
   "web/page/follow-events.js",
+  "web/page/stream-turn.js",
   "web/page/filter-objects.js",
   "web/page/graph-zoom.js",
   "web/page/age-updates.js",

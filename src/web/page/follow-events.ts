@@ -1,4 +1,5 @@
 import type { PageNode } from "../html/node.ts";
+import { shareStreams } from "./stream-turn.ts";
 
 /** A frame: the new version of the page, which the server sends after each change. */
 interface FrameMessage {
@@ -23,21 +24,37 @@ const SILENCE_MS = 25_000;
 const RECONNECT_GRACE_MS = 3_000;
 /** The delay before reconnecting after an HTTP error, which `EventSource` does not retry. */
 const RETRY_MS = 5_000;
+/** How long a tab that may not keep a stream open waits between two updates. */
+const POLL_MS = { visible: 3_000, hidden: 30_000 };
 
 /**
  * Subscribes to the server's events until the user leaves the page, and shows the connection state.
+ * A tab that may not keep a stream open polls: it disconnects after the first event of each stream.
  */
 export function watchEvents(options: EventOptions): void {
   const { connection, onFrame, onHeartbeat } = options;
   let lastFrameId = options.initialFrameId;
   let lastEventAtMs = Date.now();
+  let silentSinceMs = Date.now();
+  /** `undefined` between two polls. */
   let source: EventSource | undefined;
   let retryTimer: ReturnType<typeof setTimeout> | undefined;
+  const mayStream = shareStreams(() => {
+    if (source === undefined && mayStream()) connect();
+    else if (source?.readyState === EventSource.OPEN && !mayStream()) pause();
+  });
 
   function markAlive(nowMs: number): void {
     lastEventAtMs = Date.now();
+    silentSinceMs = lastEventAtMs;
     onHeartbeat(nowMs);
     showConnection(connection, "live", "Live");
+    if (!mayStream()) pause();
+  }
+  function pause(): void {
+    disconnect();
+    source = undefined;
+    retryTimer = setTimeout(connect, document.hidden ? POLL_MS.hidden : POLL_MS.visible);
   }
   function disconnect(): void {
     clearTimeout(retryTimer);
@@ -45,6 +62,7 @@ export function watchEvents(options: EventOptions): void {
   }
   function connect(): void {
     disconnect();
+    silentSinceMs = Date.now();
     const page = location.pathname + location.search;
     const query = new URLSearchParams({ page, frame: lastFrameId });
     source = new EventSource(`/events?${query.toString()}`);
@@ -67,8 +85,9 @@ export function watchEvents(options: EventOptions): void {
     });
   }
   function checkConnection(): void {
-    const silentMs = Date.now() - lastEventAtMs;
-    const isDisconnected = source?.readyState !== EventSource.OPEN;
+    if (source === undefined) return;
+    const silentMs = Date.now() - silentSinceMs;
+    const isDisconnected = source.readyState !== EventSource.OPEN;
     if (silentMs < (isDisconnected ? RECONNECT_GRACE_MS : SILENCE_MS)) return;
     const time = new Date(lastEventAtMs).toLocaleTimeString();
     const text = `Connection lost; showing the status as of ${time}. Reconnecting.`;
