@@ -22,7 +22,7 @@ import { stackAppearance } from "./badge.ts";
 import { fact, renderHeader } from "./header.ts";
 import { graphPath, stackLink } from "./route.ts";
 import { findRelations, gateOf, type Relations } from "./stack-relations.ts";
-import { listVersions } from "./workloads.ts";
+import { nameFirstVersion } from "./workloads.ts";
 
 /** The page with the graph of all stacks that the visitor sees. */
 export function renderClusterGraph(
@@ -161,7 +161,7 @@ function describe(stack: PageStack): Look {
     href: stackPath(name, "graph"),
     state: label,
     iconName,
-    version: listVersions(stack)[0] ?? "",
+    version: nameFirstVersion(stack),
     commit: nameChange(stack.status),
     hint: failing?.cause
       ? `${parseObjectId(failing.id)?.name} ${reasonLabel(failing.cause.reason)}`

@@ -1,41 +1,87 @@
+import { countText, listText } from "../../core/model/base/text.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { isBatch } from "../../core/report/status/pod-count.ts";
-import { type ElementContent, joinWith } from "../html/node.ts";
+import { type ElementContent, joinWithSpaces } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 
-const VERSIONS_MAX = 2;
+const LINES_MAX = 3;
+const NAMES_MAX = 6;
+
+/** A version or a change of version, such as `1.4.0 → 1.5.0`. */
+interface StackVersion {
+  readonly text: string;
+  /** The workloads that have it. Empty if all have. */
+  readonly names: readonly string[];
+}
 
 /**
- * The versions that a stack runs. Unless all workloads agree, each is named: `api 1.4.0 → 1.5.0`.
- * Failing ones come first, then changing ones, and then those of the last tier, which is usually
- * the application rather than its database.
+ * The versions that a stack runs. Failing ones come first, then changing ones, and then those of
+ * the last tier, which is usually the application rather than its database.
  */
-export function listVersions({ status }: PageStack): readonly string[] {
+export function listVersions({ status }: PageStack): readonly StackVersion[] {
   if (status.notEnforcing !== undefined) return [];
   const workloads = status.objects
     .filter((each) => (each.version.declared ?? each.version.running[0]) && !isBatch(each))
     .toSorted((a, b) => urgencyOf(b) - urgencyOf(a) || b.tier - a.tier);
-  const texts = new Set(workloads.map(describeChange));
-  if (texts.size <= 1) return [...texts];
-  return workloads.map((each) => `${each.id.split("/").at(-1)} ${describeChange(each)}`);
+  const byVersion = Map.groupBy(workloads, describeChange);
+  const nameOf = createShortNamer(workloads);
+  return [...byVersion].map(([text, objects]) => ({
+    text,
+    names: byVersion.size === 1 ? [] : objects.map(nameOf),
+  }));
+}
+
+/** Names an object by the least that tells it from the others: `web`, `Kibana main` or `shop/web`. */
+function createShortNamer(objects: readonly ObjectStatus[]): (object: ObjectStatus) => string {
+  const byName = Map.groupBy(objects, ({ id }) => parseObjectId(id)?.name ?? id);
+  return ({ id }) => {
+    const { kind = "", name = id, namespace = "" } = parseObjectId(id) ?? {};
+    const namesakes = byName.get(name) ?? [];
+    if (namesakes.length === 1) return name;
+    const isKindShared = namesakes.some(
+      (each) => each.id !== id && parseObjectId(each.id)?.kind === kind,
+    );
+    return isKindShared ? `${namespace}/${name}` : `${kind} ${name}`;
+  };
 }
 
 function urgencyOf(object: ObjectStatus): number {
   return object.phase === "Stalled" || object.cause !== undefined ? 2 : Number(isChanging(object));
 }
 
+/** The most urgent version with one of its workloads: `api 1.4.0 → 1.5.0`. */
+export function nameFirstVersion(stack: PageStack): string {
+  const [version] = listVersions(stack);
+  return [version?.names[0], version?.text].filter(Boolean).join(" ");
+}
+
+/** One line for each of the first versions. The style sheet cuts off the names that do not fit. */
 export function renderVersions(stack: PageStack): ElementContent {
-  const distinct = listVersions(stack);
-  if (distinct.length <= 1) return distinct[0];
-  const shown = distinct
-    .slice(0, VERSIONS_MAX)
-    .map((each) => html.span({ class: "version" }, each));
-  const omitted = distinct.slice(VERSIONS_MAX);
+  const versions = listVersions(stack);
+  if (versions.length <= 1) return versions[0]?.text;
+  const shownCount = versions.length > LINES_MAX ? LINES_MAX - 1 : LINES_MAX;
+  const omitted = versions.slice(shownCount);
   return [
-    joinWith(", ", shown),
-    omitted.length > 0 && [" ", html.small({ title: omitted.join(", ") }, `+${omitted.length}`)],
+    versions
+      .slice(0, shownCount)
+      .map((each) =>
+        html.div(
+          { class: "version", title: describeWithNames(each) },
+          joinWithSpaces(html.span(each.text), html.small(listText(each.names, NAMES_MAX))),
+        ),
+      ),
+    omitted.length > 0 &&
+      html.small(
+        { title: omitted.map(describeWithNames).join("\n") },
+        `and ${countText(omitted.length, "more version")}`,
+      ),
   ];
+}
+
+function describeWithNames({ names, text }: StackVersion): string {
+  return `${text}: ${listText(names, NAMES_MAX)}`;
 }
 
 function isChanging({ version: { declared, running } }: ObjectStatus): boolean {

@@ -61,9 +61,10 @@ test.each<readonly [string, readonly (readonly [string | null, ...string[]])[]]>
   ],
   ["1.0 → 2.0", [["2.0", "1.0", "2.0"]]],
   [
-    "web0 1.0 → 2.0, web2 9 +1",
+    "1.0 → 2.0 web0,9 web3,and 2 more versions",
     [
       ["2.0", "1.0"],
+      ["7", "7"],
       ["8", "8"],
       ["9", "9"],
     ],

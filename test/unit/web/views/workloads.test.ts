@@ -16,9 +16,22 @@ test("workloads with different versions are named, the failing one first", () =>
     }),
   );
   expect(listVersions(pageStack(stackStatus({ objects })))).toEqual([
-    "api 1.4.0 → crash-1.5.0",
-    "web 1.4.0 → 1.5.0",
-    "cache 1.4.0",
+    { text: "1.4.0 → crash-1.5.0", names: ["api"] },
+    { text: "1.4.0 → 1.5.0", names: ["web"] },
+    { text: "1.4.0", names: ["cache"] },
+  ]);
+});
+
+test("a version is listed once, and workloads of one name are told apart", () => {
+  const objects = [
+    ["Elasticsearch.elastic.co/elastic/main", "8"],
+    ["Kibana.elastic.co/elastic/main", "8"],
+    ["Deployment.apps/shop/web", "1"],
+    ["Deployment.apps/blog/web", "1"],
+  ].map(([id, declared]) => objectStatus(id, { version: { declared, running: [declared] } }));
+  expect(listVersions(pageStack(stackStatus({ objects })))).toEqual([
+    { text: "8", names: ["Elasticsearch main", "Kibana main"] },
+    { text: "1", names: ["shop/web", "blog/web"] },
   ]);
 });
 
