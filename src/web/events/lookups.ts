@@ -11,6 +11,7 @@ import { readFleetAs } from "../access/fleet.ts";
 import type { Visit, Visitor } from "../http/route-table.ts";
 import { showObject } from "../objects/object-page.ts";
 import { type Route, wordsOf } from "../views/route.ts";
+import { mayNamePod } from "../views/search.ts";
 import type { LiveLookup, ObjectRoute } from "./live-route.ts";
 
 /** How long a request waits for Git. A later result arrives as a live update. */
@@ -20,6 +21,7 @@ const REPEAT_MS = 15_000;
 /** The least time between two loads of an object's page, because each lists Events. */
 const OBJECT_PAUSE_MS = 2_000;
 const LOOKUPS_MAX = 50;
+const POD_STACKS_MAX = 5;
 
 type Load = (visitor: Visitor, memos: Memos) => Promise<LiveLookup>;
 
@@ -37,6 +39,7 @@ export class PageLookups {
     if (fromGit === undefined && listDetails(visitor, route).length === 0) return visitor;
     async function load(reader: Visitor, memos: Memos): Promise<LiveLookup> {
       await Promise.all(listDetails(reader, route).map(async (each) => each()));
+      if (route.kind === "search") await loadPods(reader, wordsOf(route.query));
       return (await fromGit?.(reader, memos)) ?? {};
     }
     return this.#read([route, visitor.key], () => new RepeatedLookup(visitor, load));
@@ -83,6 +86,16 @@ function listDetails(visitor: Visitor, route: Route): readonly (() => Promise<vo
     if (status.name === route.name) return async () => load("objects");
     return route.tab === "graph" ? async () => load("revision") : [];
   });
+}
+
+/** A standby has to watch a stack's objects to know its pods, so it tries only a few stacks. */
+async function loadPods(visitor: Visitor, words: readonly string[]): Promise<void> {
+  const stacks = visitor
+    .read()
+    .stacks.filter(
+      ({ load, status }) => load && status.objects.some((each) => mayNamePod(words, each)),
+    );
+  await Promise.all(stacks.slice(0, POD_STACKS_MAX).map(async ({ load }) => load?.("objects")));
 }
 
 function loaderOf(route: Route, now: () => number): Load | undefined {

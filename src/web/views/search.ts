@@ -1,6 +1,7 @@
-import { stackPath } from "../../agent/runtime/page-paths.ts";
+import { objectPath, stackPath } from "../../agent/runtime/page-paths.ts";
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import type { PodSummary } from "../../core/report/inspection.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
 import { describeStack } from "../../core/report/messages/overview.ts";
@@ -55,7 +56,7 @@ export function renderSearch(
   const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
   const advice = "add a word to narrow the search";
   const rule =
-    "Every word must occur in a stack's name, parent, labels, path, commit or state, in an object's kind, namespace, name, phase, version or image, or in a commit's id or subject.";
+    "Every word must occur in a stack's name, parent, labels, path, commit or state, in an object's kind, namespace, name, phase, version, image or pods' names, or in a commit's id or subject.";
   return {
     summary,
     content: [
@@ -116,6 +117,21 @@ function stackText(stack: PageStack): string {
 interface FoundObject {
   readonly status: StackStatus;
   readonly object: ObjectStatus;
+  /** Set if it was found by the name of this pod. */
+  readonly pod?: PodSummary | undefined;
+}
+
+/** Controllers shorten a long name when they build a pod's name from it. */
+const OWNER_NAME_LENGTH = 40;
+
+/**
+ * Whether a word may be the name of one of the object's pods, which includes the object's own. It
+ * saves a search from inspecting every object of the cluster.
+ */
+export function mayNamePod(words: readonly string[], { id }: ObjectStatus): boolean {
+  const name = id.slice(id.lastIndexOf("/") + 1);
+  const prefix = name.length < OWNER_NAME_LENGTH ? `${name}-` : name.slice(0, OWNER_NAME_LENGTH);
+  return words.some((word) => word.includes(prefix));
 }
 
 /**
@@ -126,14 +142,19 @@ function findObjects(
   stacks: readonly PageStack[],
   words: readonly string[],
 ): readonly FoundObject[] {
-  const matches = stacks.flatMap(({ images, status }) => {
+  const matches = stacks.flatMap(({ images, inspect, status }): readonly FoundObject[] => {
     const imagesById = images?.();
     const wordsBesidesStackName = words.filter((word) => word !== status.name);
     const objectWords = wordsBesidesStackName.length === 0 ? words : wordsBesidesStackName;
     return status.objects.flatMap((object) => {
       const text = status.notEnforcing === undefined ? objectText(object) : object.id.toLowerCase();
       const imageText = imagesById?.get(object.id)?.join(" ").toLowerCase() ?? "";
-      return hasWords(`${text} ${imageText}`, objectWords) ? { status, object } : [];
+      const missing = objectWords.filter((word) => !`${text} ${imageText}`.includes(word));
+      if (missing.length === 0) return { status, object };
+      const pod = (mayNamePod(missing, object) ? (inspect?.(object.id)?.groups ?? []) : [])
+        .flatMap(({ pods }) => pods)
+        .find(({ name, namespace }) => hasWords(`pod/${name} pod/${namespace}/${name}`, missing));
+      return pod === undefined ? [] : { status, object, pod };
     });
   });
   const groups = Map.groupBy(matches, ({ status, object }) => appearanceIn(status, object).group);
@@ -164,7 +185,7 @@ function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appe
   return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN_APPEARANCE;
 }
 
-function renderObjectRow({ status, object }: FoundObject): PageNode {
+function renderObjectRow({ status, object, pod }: FoundObject): PageNode {
   const appearance = appearanceIn(status, object);
   const href = `${stackPath(status.name)}#${elementId("object", status.name, object.id)}`;
   return html.li(
@@ -178,7 +199,12 @@ function renderObjectRow({ status, object }: FoundObject): PageNode {
         appearance !== UNKNOWN_APPEARANCE && explainObject(status, object),
       ),
     ),
-    html.p({ class: "row-facts" }, "Stack ", stackLink(status.name)),
+    html.p(
+      { class: "row-facts" },
+      pod && ["Pod ", html.a({ href: objectPath(status.name, object.id) }, pod.name), " · "],
+      "Stack ",
+      stackLink(status.name),
+    ),
   );
 }
 
