@@ -72,7 +72,12 @@ export class LiveViewStore implements LiveView {
       }),
     );
     const stacks = [...this.#views].map(([name, each]) =>
-      this.#toPage(each, this.#promotions.of(name), calls.get(name)),
+      this.#toPage(
+        each,
+        this.#promotions.of(name),
+        calls.get(name),
+        this.#isFetchFailingAbove(name),
+      ),
     );
     return { cluster: this.#agent.clusterName, stacks };
   }
@@ -148,6 +153,14 @@ export class LiveViewStore implements LiveView {
     }
   }
 
+  #isFetchFailingAbove(name: string): boolean {
+    const { parent } = this.#configs.get(name) ?? {};
+    if (parent?.sharesCommit !== true) return false;
+    const { refusals = [] } = this.statusOf(parent.name) ?? {};
+    const isFailing = refusals.some(({ service }) => service === "repository");
+    return isFailing || this.#isFetchFailingAbove(parent.name);
+  }
+
   #viewOf(config: StackConfig, root: StackConfig): StackView {
     const previous = this.get(config.name);
     if (previous !== undefined && this.#configs.get(config.name) === config) return previous;
@@ -192,13 +205,19 @@ function openPageMemo(): (
   view: StackView,
   promotion: PageStack["promotion"],
   calls: readonly Edge[] | undefined,
+  isFetchFailingAbove: boolean,
 ) => PageStack {
   const edgesOf = memoize(
     (graph: Graph, calls: readonly Edge[] | undefined) =>
       describeGraph(graph, undefined, undefined, calls).edges,
   );
   return memoize(
-    (all: StackView, promotion: PageStack["promotion"], calls: readonly Edge[] | undefined) => {
+    (
+      all: StackView,
+      promotion: PageStack["promotion"],
+      calls: readonly Edge[] | undefined,
+      isFetchFailingAbove: boolean,
+    ) => {
       const { graph, readStatus, stack: _, ...view } = all;
       const status = readStatus();
       // The page keeps a layout for as long as the edges are the same array.
@@ -211,6 +230,7 @@ function openPageMemo(): (
         edges,
         ...(promotion && { promotion }),
         ...(isManual && { isManual }),
+        ...(isFetchFailingAbove && { isFetchFailingAbove }),
       };
     },
   );

@@ -41,6 +41,10 @@ export interface PageStack extends FollowingStack {
   readonly namespace: string;
   /** What the visitor may do with it. */
   readonly verbs?: readonly Action[] | undefined;
+  /** The namespaces in which the visitor may read logs. An empty name stands for all. */
+  readonly logNamespaces?: readonly string[] | undefined;
+  /** Set if an ancestor fetches the stack's commits, and fails to. The stack's own status does not say so. */
+  readonly isFetchFailingAbove?: boolean;
   /** Set with `apply.manual`. */
   readonly isManual?: boolean;
   readonly mode: Mode;

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { linkTargets, pageLines, renderPage, withClass } from "../../../support/web/page-text.ts";
@@ -58,4 +59,26 @@ test("a child's page has no warning about the namespace that was created for it"
   const page = renderPage(manager.view.read(), { kind: "stack", name: "a" });
   expect(withClass(page, "card")).toHaveLength(2);
   expect(pageLines(page).join("\n")).not.toContain("Unmarked");
+});
+
+test("while Git is unreachable, the pages of a child and a grandchild say so", async () => {
+  const { clock, manager, repository, schedules } = await runParent({
+    "team/one/a.yaml": configMapText("one", "1"),
+    "clusters/prod/team.yaml": stackDocument("team", {
+      source: { path: "team" },
+      children: { folders: ["/team/*"] },
+    }),
+  });
+  async function findWarned(error: SourceError | undefined): Promise<readonly string[]> {
+    repository("prod").error = error;
+    for (const poll of schedules) poll();
+    await clock.advance(120_000);
+    return ["prod", "team", "one"].filter((name) =>
+      pageLines(renderPage(manager.view.read(), { kind: "stack", name })).some((line) =>
+        line.includes("cannot fetch from Git, so newer commits may be missing"),
+      ),
+    );
+  }
+  expect(await findWarned(new SourceError("unreachable", "down"))).toEqual(["team", "one"]);
+  expect(await findWarned(undefined)).toEqual([]);
 });
