@@ -4,7 +4,7 @@ import { isLoopback } from "../core/config/values/network.ts";
 import type { StackActions } from "../ports/stack-actions.ts";
 import type { StackQueries } from "../ports/stack-queries.ts";
 import { listCommandLoginRoutes } from "./access/command-login.ts";
-import { guardWithLogin, guardWithoutLogin } from "./access/guard.ts";
+import { guardWithLogin, guardWithoutLogin, LOGGED_OUT_VISITOR } from "./access/guard.ts";
 import { listLoginRoutes } from "./access/login-routes.ts";
 import { type LoginOptions, Logins } from "./access/logins.ts";
 import { listQueryRoutes } from "./actions/queries.ts";
@@ -16,12 +16,12 @@ import { type LiveRoute, parseLiveRoute } from "./events/live-route.ts";
 import { PageLookups } from "./events/lookups.ts";
 import { loadLayoutLibrary } from "./graph/layout.ts";
 import type { RunningServer } from "./http/listener.ts";
-import { jsonResponse, textResponse } from "./http/response.ts";
+import { jsonResponse, redirect, textResponse } from "./http/response.ts";
 import { matchPath, type Reply, type RouteEntry, type Visit } from "./http/route-table.ts";
 import { type Request, startServer } from "./http/server.ts";
 import { objectRoutes } from "./objects/routes.ts";
 import { renderDocument } from "./views/document.ts";
-import { HTML_TYPE } from "./views/reply.ts";
+import { errorReply, HTML_TYPE, wantsHtml } from "./views/reply.ts";
 import { parseRoute, showsGraph } from "./views/route.ts";
 
 /**
@@ -59,6 +59,8 @@ export interface PageOptions {
   readonly url?: string | undefined;
   /** Set with `agent.auth`. */
   readonly login?: LoginOptions | undefined;
+  /** Whether logs and manifests need no login, because the cluster is simulated. */
+  readonly isDemo?: boolean;
   readonly actions?: StackActions | undefined;
   readonly queries?: StackQueries | undefined;
   /** With a login, the page also serves `/readyz`, for a load balancer that checks the page's own port. */
@@ -80,15 +82,21 @@ export async function startPageServer(
   const routes = listRoutes(hubs, options, logins);
   const guard = logins
     ? guardWithLogin(logins, timing.checkMs ?? DEFAULT_LIMITS.checkMs)
-    : guardWithoutLogin(view);
+    : guardWithoutLogin(view, options.isDemo);
   // Under `no-referrer`, a browser sends `Origin: null` with a form.
   const headers = { ...PAGE_HEADERS, ...(login && { "Referrer-Policy": "same-origin" }) };
   async function dispatch(request: Request): Promise<Reply> {
+    const { method, path, query } = request;
+    const target = { request, params: {}, query, nowMs: now() };
     for (const route of routes) {
-      const params = route.method === request.method && matchPath(route.path, request.path);
-      if (params) return guard(route, { request, params, query: request.query, nowMs: now() });
+      const params = route.method === method && matchPath(route.path, path);
+      if (params) return guard(route, { ...target, params });
     }
-    return NOT_FOUND;
+    const trimmed = path.replace(/\/$/, "");
+    if (method === "GET" && PAGE_PATHS.some((each) => matchPath(each, trimmed))) {
+      return redirect(query.size === 0 ? trimmed : `${trimmed}?${query.toString()}`);
+    }
+    return notFound({ ...target, visitor: LOGGED_OUT_VISITOR });
   }
   try {
     const server = await startServer({
@@ -123,6 +131,11 @@ const NOT_FOUND = textResponse(
   "Not found. Available paths: /, /stacks/<name>, /commits/<id>, /edits, /fleet, /search, /events and /status.json.",
 );
 
+function notFound(visit: Visit): Reply {
+  const message = "No page has this address. Check its path and its parameters.";
+  return wantsHtml(visit) ? errorReply(visit, 404, message) : NOT_FOUND;
+}
+
 const PAGE_PATHS: readonly string[] = [
   "/",
   "/stacks",
@@ -137,7 +150,7 @@ const PAGE_PATHS: readonly string[] = [
 /** Every route of the page. */
 export function listRoutes(
   hubs: EventHubPool,
-  { actions, answerReadiness, assets, now, queries }: PageOptions,
+  { actions, answerReadiness, assets, now, queries, view }: PageOptions,
   logins: Logins | undefined,
 ): readonly RouteEntry[] {
   const lookups = new PageLookups(now);
@@ -174,8 +187,7 @@ export function listRoutes(
       method: "GET",
       path: "/status.json",
       needs: "login",
-      handle: ({ visitor }) =>
-        jsonResponse(200, { stacks: visitor.read().stacks.map(({ status }) => status) }),
+      handle: (visit) => showStatuses(visit, view),
     },
     ...objectRoutes(),
     ...[...assets].map(
@@ -189,13 +201,21 @@ export function listRoutes(
   ];
 }
 
-async function showPage(
-  { request, query, visitor, nowMs }: Visit,
-  hubs: EventHubPool,
-  lookups: PageLookups,
-): Promise<Reply> {
+/** An empty list reads as "all in sync", so it is no answer while a stack may still have unknown children. */
+function showStatuses({ visitor }: Visit, view: LiveView): Reply {
+  const stacks = visitor.read().stacks.map(({ status }) => status);
+  const isStarting =
+    stacks.length === 0 &&
+    view.read().stacks.some(({ lastPassAt, status }) => !lastPassAt && !status.parent);
+  return isStarting
+    ? jsonResponse(503, { message: "The agent has not found all its stacks yet." })
+    : jsonResponse(200, { stacks });
+}
+
+async function showPage(visit: Visit, hubs: EventHubPool, lookups: PageLookups): Promise<Reply> {
+  const { request, query, visitor, nowMs } = visit;
   const route = parseRoute(request.path, query);
-  if (route === undefined) return NOT_FOUND;
+  if (route === undefined) return notFound(visit);
   if (showsGraph(route)) await loadLayoutLibrary();
   // A frame is one version of the page. Its hub sends each new one to the open browsers.
   const frame = hubs.open(route, await lookups.extend(visitor, route)).current();

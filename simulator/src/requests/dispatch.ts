@@ -1,11 +1,11 @@
 import { methodNotAllowed, noSuchResource, notFound } from "../base/status-error.ts";
 import type { ClusterContext, Resource, Subresource } from "../kinds/model/resource.ts";
 import { withSharedTimeLimit } from "../kinds/model/time-limit.ts";
-import { requireLive } from "./call/identity.ts";
 import { type CallResult, type ObjectCall, withWarnings } from "./call/object-call.ts";
 import { deleteCollection, deleteObject } from "./delete/deletion.ts";
 import { handlePatch } from "./patch/patch.ts";
 import { listObjects, readObject } from "./read/reads.ts";
+import { readLog } from "./subresources/pod-log.ts";
 import { bindPod, evictPod } from "./subresources/pod-subresources.ts";
 import { handleScale } from "./subresources/scale.ts";
 import { requestToken } from "./subresources/token-request.ts";
@@ -100,14 +100,6 @@ function handleObjectSubresource(call: ObjectCall, context: ClusterContext): Cal
     case "deletecollection":
       throw methodNotAllowed();
   }
-}
-
-/** Handles `pods/log` with a fixed notice, because no container really runs. */
-function readLog(call: ObjectCall, context: ClusterContext): CallResult {
-  requireLive(call, context);
-  const text =
-    "This cluster is embedded in Lockstep: its pods are simulated, so they log nothing.\n";
-  return { code: 200, body: {}, text, warnings: [] };
 }
 
 /**

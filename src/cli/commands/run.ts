@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Replica } from "../../agent/manager/replica.ts";
 import type { PassOutcome } from "../../agent/reconcile/pass.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import { refuseOpenPage } from "../../core/config/access/open-page.ts";
+import { isLocalDemo, refuseOpenPage } from "../../core/config/access/open-page.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
@@ -71,12 +71,15 @@ async function runAgent(
   const restart = new AbortController();
   const signal = AbortSignal.any([context.signal, restart.signal]);
   const replica = await openReplica(watcher, { ...context, signal }, options);
+  // The page is served before the stacks start, and must not say that there are none.
+  replica.view.setStacks(watcher.current.stacks);
   const stopServers = await context.serve(config, {
     view: replica.view,
     actions:
       config.agent.auth &&
       (await (await import("./page-actions.ts")).openStackActions(replica, config, context)),
     queries: await openStackQueries(replica, config, context),
+    isDemo: isLocalDemo(config),
     findStuck: () => replica.stuckLoops,
     readHealth: () => replica.health,
     isReady: () => replica.isReady,

@@ -186,6 +186,8 @@ interface ServerCallbacks {
   /** Set with `agent.auth`. */
   readonly actions: StackActions | undefined;
   readonly queries: StackQueries;
+  /** Whether logs and manifests need no login. */
+  readonly isDemo: boolean;
   readonly readHealth: () => readonly StackHealth[];
   readonly isReady: () => boolean;
   /** Names the loops that have stopped making progress, for the liveness probe. */

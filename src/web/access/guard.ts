@@ -3,6 +3,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { dequal } from "dequal";
 import type { LiveView } from "../../agent/manager/live-view.ts";
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
 import type { WebResponse } from "../http/response.ts";
 import type { Reply, Right, RouteEntry, Visit, Visitor } from "../http/route-table.ts";
 import type { Request } from "../http/server.ts";
@@ -16,12 +18,25 @@ const RETRY_SECONDS = 5;
 /** Gets a request's route and arguments, and calls the handler only for a visitor with its rights. */
 export type RouteGuard = (route: RouteEntry, visit: Omit<Visit, "visitor">) => Promise<Reply>;
 
-/** Without `agent.auth`, everyone sees every stack, and may do nothing else. */
-export function guardWithoutLogin(view: LiveView): RouteGuard {
-  const visitor = anonymous(view, (right) => right.kind === "stack" && right.verb === "get");
+/** Without `agent.auth`, everyone sees every stack, and may do nothing else. The demo also shows logs and manifests. */
+export function guardWithoutLogin(view: LiveView, isDemo = false): RouteGuard {
+  const visitor = anonymous(isDemo ? withAllLogs(view) : view, (right) =>
+    right.kind === "stack" ? right.verb === "get" : isDemo,
+  );
   return async (route, target) => {
     const visit = { ...target, visitor };
     return (await findDenial(route, visit)) ?? route.handle(visit);
+  };
+}
+
+function withAllLogs(view: LiveView): LiveView {
+  const allowLogs = memoize((stack: PageStack): PageStack => ({ ...stack, logNamespaces: [""] }));
+  return {
+    read() {
+      const document = view.read();
+      return { ...document, stacks: document.stacks.map((each) => allowLogs(each)) };
+    },
+    watch: (onChange) => view.watch(onChange),
   };
 }
 

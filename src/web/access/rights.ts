@@ -13,6 +13,8 @@ const LIMITS = {
   concurrency: 4,
 } as const;
 
+export const READ_LOGS = { group: "", resource: "pods/log", verb: "get" } as const;
+
 type Scope = Pick<Permission, "namespace" | "name">;
 type NamedStack = Pick<PageStack, "namespace"> & { readonly status: { readonly name: string } };
 
@@ -67,6 +69,11 @@ export class UserRights {
   async hasOn(stack: NamedStack, verb: StackVerb): Promise<boolean> {
     const permission = { ...STACKS_RESOURCE, verb, namespace: stack.namespace };
     return this.has({ ...permission, name: stack.status.name }, 1_000);
+  }
+
+  /** For links only, so a denial counts as long as a grant. An empty namespace stands for all. */
+  async hasLogsIn(namespace: string): Promise<boolean> {
+    return this.has({ ...READ_LOGS, namespace, name: "" }, LIMITS.answerMs);
   }
 
   /**

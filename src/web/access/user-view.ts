@@ -3,12 +3,13 @@ import type { LiveView } from "../../agent/manager/live-view.ts";
 import { ACTION_VERBS, type Action, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
+import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { AccessReviews, UserIdentity } from "../../ports/login-ports.ts";
 import type { Right, Visitor } from "../http/route-table.ts";
 import { Concealment, type StackOwners } from "./concealment.ts";
-import { UserRights } from "./rights.ts";
+import { READ_LOGS, UserRights } from "./rights.ts";
 
 export interface UserViewDeps {
   readonly view: LiveView;
@@ -17,6 +18,9 @@ export interface UserViewDeps {
   readonly cluster: Pick<ClusterPort, "findKind">;
   readonly now: () => number;
 }
+
+/** The most namespaces in which one page asks for the right to read logs. */
+const LOG_NAMESPACES_MAX = 20;
 
 /** The page as one user may see it. It is empty until `refresh`. */
 export class UserView implements Visitor {
@@ -30,6 +34,7 @@ export class UserView implements Visitor {
   #concealment: Concealment;
   /** For the buttons only. */
   readonly #verbs = new Map<string, readonly Action[]>();
+  #logNamespaces: readonly string[] = [];
   #last:
     | {
         readonly total: number;
@@ -58,6 +63,7 @@ export class UserView implements Visitor {
         ? stack
         : this.#concealment.stack(stack, children.get(stack.status.name) ?? [])),
       verbs: this.#verbs.get(stack.status.name),
+      logNamespaces: this.#logNamespaces,
     }));
     this.#last = { total: stacks.length, shown, document: { cluster, stacks: concealed } };
     return this.#last.document;
@@ -98,9 +104,14 @@ export class UserView implements Visitor {
     this.#onChange();
   }
 
-  /** Finds the buttons of the named stack. */
+  /** Finds the buttons of the named stack. Without a name, it finds the links to the logs of failing pods. */
   async refreshVerbs(name: string | undefined): Promise<void> {
-    const stack = this.read().stacks.find(({ status }) => status.name === name);
+    const { stacks } = this.read();
+    const stack = stacks.find(({ status }) => status.name === name);
+    const failing = (stack ? [stack] : stacks).flatMap(({ status }) =>
+      withoutReady(status.objects).filter(({ cause }) => cause?.pod),
+    );
+    await this.#refreshLogs([...failing, ...(stack?.status.objects ?? [])]);
     if (stack === undefined) return;
     const denials = await Promise.all(
       ACTION_VERBS.map(async (verb) => this.#rights.findDenied([stack], verb)),
@@ -111,10 +122,22 @@ export class UserView implements Visitor {
     this.#onChange();
   }
 
+  async #refreshLogs(objects: readonly { readonly id: string }[]): Promise<void> {
+    const all = new Set(objects.map(({ id }) => parseObjectId(id)?.namespace ?? ""));
+    const asked = [...all].slice(0, LOG_NAMESPACES_MAX);
+    const answers = await Promise.all(asked.map(async (each) => this.#rights.hasLogsIn(each)));
+    const allowed = [
+      ...this.#logNamespaces.filter((each) => !asked.includes(each)),
+      ...asked.filter((_, index) => answers[index]),
+    ].toSorted();
+    if (haveSameItems(allowed, this.#logNamespaces)) return;
+    this.#logNamespaces = allowed;
+    this.#onChange();
+  }
+
   async may(right: Right): Promise<boolean> {
     if (right.kind === "log") {
-      const { namespace, pod: name } = right;
-      return this.#rights.has({ group: "", resource: "pods/log", namespace, name, verb: "get" });
+      return this.#rights.has({ ...READ_LOGS, namespace: right.namespace, name: right.pod });
     }
     if (right.kind === "stack") {
       // A sync includes a fetch.

@@ -1,7 +1,7 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import type { Inspection, PodSummary } from "../../core/report/inspection.ts";
+import { byUrgency, type Inspection, type PodSummary } from "../../core/report/inspection.ts";
 import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { hint } from "../html/elements.ts";
@@ -12,6 +12,7 @@ import { renderObjectButtons } from "../views/actions.ts";
 import { appearanceOf, stateLabelOf } from "../views/appearance.ts";
 import { badge } from "../views/badge.ts";
 import { renderHeader } from "../views/header.ts";
+import { logCommand, manifestCommand } from "../views/kubectl.ts";
 import { countReady } from "../views/pods.ts";
 import { htmlReply, type PageResponse } from "../views/reply.ts";
 import { stackLink } from "../views/route.ts";
@@ -20,15 +21,16 @@ export interface FoundObject {
   readonly stack: PageStack;
   readonly object: ObjectStatus;
   readonly inspection: Inspection | undefined;
+  /** Those that need attention come first. */
   readonly pods: readonly PodSummary[];
+  /** Whether the visitor may read the log of the first pod. */
+  readonly mayReadLog: boolean;
+  readonly mayReadManifest: boolean;
 }
 
 /** The object `id` of the stack in the path, if the visitor sees both. */
-export async function findObject({
-  visitor,
-  params,
-  query,
-}: Visit): Promise<FoundObject | undefined> {
+export async function findObject(visit: Visit): Promise<FoundObject | undefined> {
+  const { visitor, params, query } = visit;
   function findStack(): PageStack | undefined {
     return visitor.read().stacks.find(({ status }) => status.name === params["stack"]);
   }
@@ -37,7 +39,12 @@ export async function findObject({
   const object = stack?.status.objects.find(({ id }) => id === query.get("id"));
   if (stack === undefined || object === undefined) return undefined;
   const inspection = stack.inspect?.(object.id);
-  return { stack, object, inspection, pods: inspection?.groups.flatMap(({ pods }) => pods) ?? [] };
+  const pods = (inspection?.groups ?? []).flatMap((group) => group.pods).toSorted(byUrgency);
+  const [readable, mayReadManifest] = await Promise.all([
+    findReadable(visit, pods.slice(0, 1)),
+    visitor.may({ kind: "object", id: object.id }),
+  ]);
+  return { stack, object, inspection, pods, mayReadLog: readable.length > 0, mayReadManifest };
 }
 
 export function notFound(visit: Visit): PageResponse {
@@ -81,8 +88,10 @@ export function showTab(
   const actions = renderObjectButtons(stack, object);
   const paths = {
     Summary: objectPath(name, object.id),
-    ...((pods.length > 0 || tab === "Logs") && { Logs: logPath(found) }),
-    Manifest: `${objectPath(name, object.id)}&tab=manifest`,
+    ...((found.mayReadLog || tab === "Logs") && { Logs: logPath(found) }),
+    ...((found.mayReadManifest || tab === "Manifest") && {
+      Manifest: `${objectPath(name, object.id)}&tab=manifest`,
+    }),
   };
   const links = Object.entries(paths).map(([text, href]) =>
     html.a({ href, "aria-current": text === tab ? "page" : undefined }, text),
@@ -111,8 +120,26 @@ export async function findReadable(
   return pods.filter((_, index) => rights[index]);
 }
 
-export function explainDenial({ visitor }: Visit, what: string, right: string): ElementContent {
-  return hint(`${what} need ${visitor.user === undefined ? "a login (agent.auth)" : right}.`);
+/** @param pod One whose log the visitor may not read. */
+export function explainLogDenial(visit: Visit, what: string, pod: PodSummary): ElementContent {
+  const failing = pod.containers.find(({ isHealthy }) => !isHealthy);
+  const source = { namespace: pod.namespace, pod: pod.name, container: failing?.name ?? "" };
+  const command = logCommand(source, failing?.state === "CrashLoopBackOff");
+  return explainDenial(visit, what, "the right to get pods/log", command);
+}
+
+export function explainManifestDenial(visit: Visit, id: string): ElementContent {
+  return explainDenial(visit, "Manifests", "the right to get this object", manifestCommand(id));
+}
+
+function explainDenial(
+  { visitor }: Visit,
+  what: string,
+  right: string,
+  command: PageNode,
+): ElementContent {
+  const need = visitor.user === undefined ? "a login (agent.auth)" : right;
+  return hint(`${what} need ${need}. With access to the cluster, run `, command, ".");
 }
 
 /** @param permission What the stack's account lacks if the read was denied. */

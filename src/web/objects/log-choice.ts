@@ -1,10 +1,5 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
-import {
-  byUrgency,
-  LOG_LIMITS,
-  type LogRequest,
-  type PodSummary,
-} from "../../core/report/inspection.ts";
+import { LOG_LIMITS, type LogRequest, type PodSummary } from "../../core/report/inspection.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import type { Visit } from "../http/route-table.ts";
@@ -38,7 +33,8 @@ export function logChoiceOf(query: URLSearchParams): LogChoice {
 interface ChosenSources extends Pick<LogRequest, "sources"> {
   /** The containers that match, including those beyond the limits or the visitor's rights. */
   readonly matchCount: number;
-  readonly isAnyDenied: boolean;
+  /** The first matching pod whose log the visitor may not read. */
+  readonly denied: PodSummary | undefined;
 }
 
 /** The containers to read: those that match and that the visitor may read, with failing pods first. */
@@ -58,19 +54,19 @@ export async function chooseSources(
       )
       .map(({ name }) => ({ namespace, pod, container: name }));
   }
-  const matching = pods.filter((pod) => sourcesOf(pod).length > 0).toSorted(byUrgency);
+  const matching = pods.filter((pod) => sourcesOf(pod).length > 0);
   const first = matching.slice(0, LOG_LIMITS.pods);
   const readable = await findReadable(visit, first);
   return {
     sources: readable.flatMap(sourcesOf).slice(0, LOG_LIMITS.containers),
     matchCount: matching.flatMap(sourcesOf).length,
-    isAnyDenied: readable.length < first.length,
+    denied: first.find((pod) => !readable.includes(pod)),
   };
 }
 
 export function renderLogForm({ stack, object, pods }: FoundObject, choice: LogChoice): PageNode {
   const containers = pods.flatMap((pod) => pod.containers.map(({ name }) => name));
-  const podNames = pods.toSorted(byUrgency).map(({ name }) => name);
+  const podNames = pods.map(({ name }) => name);
   const filter = { name: "filter", value: choice.filter, maxlength: String(FILTER_LENGTH_MAX) };
   return html.form(
     { class: "log-form", action: `${stackPath(stack.status.name)}/log` },

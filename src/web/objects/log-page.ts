@@ -6,7 +6,7 @@ import { hint, scrollRegion } from "../html/elements.ts";
 import { html } from "../html/tags.ts";
 import { textResponse } from "../http/response.ts";
 import type { Reply, Visit } from "../http/route-table.ts";
-import { explainDenial, findObject, notFound, showTab } from "./frame.ts";
+import { explainLogDenial, findObject, notFound, showTab } from "./frame.ts";
 import { chooseSources, type LogChoice, logChoiceOf, renderLogForm } from "./log-choice.ts";
 import { filterLog, type LogBatches, printLog, renderLog } from "./log-lines.ts";
 
@@ -25,11 +25,11 @@ export async function showLog(visit: Visit, openLogs: OpenLogs): Promise<Reply> 
   if (found?.inspection === undefined) return notFound(visit);
   const { inspection, pods } = found;
   const choice = logChoiceOf(visit.query);
-  const { sources, matchCount, isAnyDenied } = await chooseSources(visit, pods, choice);
+  const { sources, matchCount, denied } = await chooseSources(visit, pods, choice);
   const form = renderLogForm(found, choice);
-  const denial = isAnyDenied && explainDenial(visit, "Logs", "the right to get pods/log");
+  const denial = denied && explainLogDenial(visit, "Logs", denied);
   if (sources.length === 0) {
-    if (denial) return { ...showTab(visit, found, "Logs", form, denial), status: 403 };
+    if (denial) return { ...showTab(visit, found, "Logs", denial), status: 403 };
     const text = choice.isPrevious
       ? "No such container has restarted, so there is no previous run."
       : "There is no such container. Its pod may have been replaced.";

@@ -16,7 +16,7 @@ import { renderObjectIncidents } from "../views/incidents.ts";
 import type { PageResponse } from "../views/reply.ts";
 import { createStackContext, findIncomingEdges } from "../views/stack-context.ts";
 import {
-  explainDenial,
+  explainManifestDenial,
   explainReadError,
   type FoundObject,
   findObject,
@@ -37,7 +37,7 @@ export async function showObject(visit: Visit): Promise<PageResponse> {
   const found = await findObject(visit);
   if (found === undefined) return notFound(visit);
   return visit.query.get("tab") === "manifest"
-    ? showTab(visit, found, "Manifest", await renderManifests(visit, found))
+    ? showTab(visit, found, "Manifest", renderManifests(visit, found))
     : showTab(visit, found, "Summary", await renderSummary(visit, found));
 }
 
@@ -67,7 +67,11 @@ async function renderSummary(visit: Visit, found: FoundObject): Promise<ElementC
     html.div(
       { class: "halves" },
       events,
-      titledSection("Details", renderDetails(withoutDiff, context)),
+      titledSection(
+        "Details",
+        renderDetails(withoutDiff, context),
+        !found.mayReadManifest && explainManifestDenial(visit, object.id),
+      ),
     ),
   );
 }
@@ -96,13 +100,11 @@ async function renderEvents(inspection: Inspection): Promise<ElementContent> {
   }
 }
 
-async function renderManifests(
+function renderManifests(
   visit: Visit,
-  { object, inspection }: FoundObject,
-): Promise<ElementContent> {
-  if (!(await visit.visitor.may({ kind: "object", id: object.id }))) {
-    return explainDenial(visit, "Manifests", "the right to get this object");
-  }
+  { object, inspection, mayReadManifest }: FoundObject,
+): ElementContent {
+  if (!mayReadManifest) return explainManifestDenial(visit, object.id);
   const { git, live, diff } = inspection?.readManifests() ?? {};
   const missing =
     git === undefined ? "Git's manifest is not loaded." : "It does not exist, or cannot be read.";

@@ -7,7 +7,13 @@ import { html } from "../html/tags.ts";
 import type { Visit } from "../http/route-table.ts";
 import { badge } from "../views/badge.ts";
 import { describePodGroup, POD_STYLES } from "../views/pods.ts";
-import { explainDenial, type FoundObject, findReadable, logPath, titledSection } from "./frame.ts";
+import {
+  explainLogDenial,
+  type FoundObject,
+  findReadable,
+  logPath,
+  titledSection,
+} from "./frame.ts";
 
 /** The most pods of one owner. */
 const PODS_MAX = 20;
@@ -19,6 +25,7 @@ export async function renderPods(visit: Visit, found: FoundObject): Promise<Elem
   if (groups.length === 0) return undefined;
   const shown = groups.flatMap(({ pods }) => pods.slice(0, PODS_MAX));
   const readable = new Set(await findReadable(visit, shown));
+  const denied = found.pods.find((pod) => shown.includes(pod) && !readable.has(pod));
   const bodies = groups.map((group) => {
     const omittedCount = group.pods.length - PODS_MAX;
     return html.tbody(
@@ -31,8 +38,7 @@ export async function renderPods(visit: Visit, found: FoundObject): Promise<Elem
   return titledSection(
     "Pods",
     html.table({ class: "table pods" }, head, bodies),
-    readable.size < shown.length &&
-      explainDenial(visit, "Logs and termination messages", "the right to get pods/log"),
+    denied && explainLogDenial(visit, "Logs and termination messages", denied),
   );
 }
 

@@ -26,6 +26,7 @@ import { html } from "../html/tags.ts";
 import { appearanceOf, stateLabelOf } from "./appearance.ts";
 import { renderCause, renderEvent, withoutHeadFacts } from "./failures.ts";
 import { commitLink } from "./forge-links.ts";
+import { mayReadLogs } from "./kubectl.ts";
 import { countReady, renderPodTree } from "./pods.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
 
@@ -52,7 +53,9 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
   const below = [
     hasTree &&
       renderPodTree(groups, PODS_MAX, ({ namespace, name: pod }) =>
-        objectLogPath(status.name, object.id, { namespace, pod }),
+        mayReadLogs(context.stack, namespace)
+          ? objectLogPath(status.name, object.id, { namespace, pod })
+          : undefined,
       ),
     html.a({ class: "card-link", href: objectPath(status.name, object.id) }, linkText),
   ];
@@ -112,7 +115,7 @@ export function renderNotes(object: ObjectStatus, context: StackContext): Elemen
   const omittedCount = blockers.length - BLOCKERS_MAX;
   const list = html.ul(
     { class: "notes" },
-    cause && note("cross", "bad", renderCause(object, context.stack.status.name)),
+    cause && note("cross", "bad", renderCause(object, context.stack)),
     blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
     omittedCount > 0 && note("alert", "quiet", `and ${omittedCount} more blockers`),
     modeText !== undefined && note("alert", "quiet", sentence(modeText)),

@@ -1,5 +1,6 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { CommitStage, Deadline } from "../../core/report/commits/progress.ts";
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
 import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.ts";
@@ -17,6 +18,7 @@ import { badge } from "./badge.ts";
 import { commitAppearance } from "./commit-rows.ts";
 import { commitLink } from "./forge-links.ts";
 import { fact, renderHeader } from "./header.ts";
+import { mayReadLogs } from "./kubectl.ts";
 import { describePromotion } from "./promotion.ts";
 import { stackLink } from "./route.ts";
 import { renderListing } from "./stack-list.ts";
@@ -165,7 +167,8 @@ function renderVersions({ rollout }: TracedStack, nameOf: (id: string) => string
   return lines.length > 0 && fact(lines.length === 1 ? "Version" : "Versions", lines);
 }
 
-function renderStalled({ status }: PageStack): ElementContent {
+function renderStalled(stack: PageStack): ElementContent {
+  const { status } = stack;
   const nameOf = createObjectNamer(status);
   const lines = status.objects
     .filter(({ phase }) => phase === "Stalled")
@@ -173,10 +176,11 @@ function renderStalled({ status }: PageStack): ElementContent {
     .map(({ cause, id }) =>
       html.div(
         html.a({ href: objectPath(status.name, id) }, nameOf(id)),
-        (cause?.pod ?? "") !== "" && [
-          " · ",
-          html.a({ href: objectLogPath(status.name, id) }, "Logs"),
-        ],
+        (cause?.pod ?? "") !== "" &&
+          mayReadLogs(stack, parseObjectId(id)?.namespace) && [
+            " · ",
+            html.a({ href: objectLogPath(status.name, id) }, "Logs"),
+          ],
       ),
     );
   return lines.length > 0 && fact("Stalled", lines);

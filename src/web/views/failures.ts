@@ -1,6 +1,8 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
+import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
 import { isNotStarted } from "../../core/report/steps/repairs.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { ago } from "../html/elements.ts";
@@ -8,6 +10,7 @@ import { icon } from "../html/icon.ts";
 import type { ElementContent } from "../html/node.ts";
 import { sentence, uncut } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
+import { logCommand, mayReadLogs } from "./kubectl.ts";
 import { hasApiError, type StackContext } from "./stack-context.ts";
 
 /** With these reasons, no container has run. */
@@ -39,32 +42,42 @@ export function renderEvent({
   return [reason && `${reason}: `, uncut(message), at && [" ", html.small(ago(at))]];
 }
 
-export function renderFailures({
-  failures,
-  name,
-  stack: { status },
-}: StackContext): ElementContent {
+export function renderFailures({ failures, name, stack }: StackContext): ElementContent {
   return failures.map((object) =>
     html.div(
       { class: "failure", "data-tone": "bad" },
       html.h3(
         icon("cross"),
         html.span(
-          html.a({ href: objectPath(status.name, object.id) }, name(object.id)),
+          html.a({ href: objectPath(stack.status.name, object.id) }, name(object.id)),
           ` ${reasonLabel(object.cause?.reason ?? "")}`,
         ),
       ),
-      html.p(renderCause(object, status.name)),
+      html.p(renderCause(object, stack)),
       object.warning && isWarningEvidence(object) && html.p(renderEvent(object.warning)),
     ),
   );
 }
 
-/** Why an object is stalled, with a link to the log if there may be one. */
-export function renderCause({ cause, id }: ObjectStatus, stack: string): ElementContent {
+/** Why an object is stalled, and how to read the log if there may be one. */
+export function renderCause({ cause, id }: ObjectStatus, stack: PageStack): ElementContent {
   if (cause === undefined) return undefined;
   const hasLog = cause.pod !== "" && !NEVER_STARTED.test(cause.reason) && !isNotStarted(cause);
-  const link = html.a({ class: "button", href: objectLogPath(stack, id) }, "Log");
   const text = explainCause({ ...cause, message: cause.finding ?? cause.message });
-  return [sentence(text), hasLog && [" ", html.span({ class: "step" }, link)]];
+  return [sentence(text), hasLog && pointToLog(id, cause, stack)];
+}
+
+function pointToLog(
+  id: string,
+  { container = "", pod, reason }: NonNullable<ObjectStatus["cause"]>,
+  stack: PageStack,
+): ElementContent {
+  const { namespace = "" } = parseObjectId(id) ?? {};
+  if (mayReadLogs(stack, namespace)) {
+    const link = html.a({ class: "button", href: objectLogPath(stack.status.name, id) }, "Log");
+    return [" ", html.span({ class: "step" }, link)];
+  }
+  const command = logCommand({ namespace, pod, container }, reason.startsWith("CrashLoop"));
+  // Without a login, the next step has the command.
+  return stack.verbs !== undefined && [" Read the log with ", command, "."];
 }

@@ -25,9 +25,10 @@ export interface ListChoice {
 
 /** `undefined` if a parameter is invalid. A form sends empty ones for filters that are not set. */
 export function parseListChoice(query: URLSearchParams): ListChoice | undefined {
-  const group = STATES.find((each) => each === query.get("state"));
-  const page = query.get("page") ?? "1";
-  if ((group === undefined && query.has("state")) || !/^[1-9]\d{0,5}$/.test(page)) return undefined;
+  const state = query.get("state") ?? "";
+  const group = STATES.find((each) => each === state);
+  const page = query.get("page") || "1";
+  if ((group === undefined && state !== "") || !/^[1-9]\d{0,5}$/.test(page)) return undefined;
   const team = query.get("team") ?? "";
   const labels = [...new Set(query.getAll("label"))].filter((each) => each !== "");
   const isTooLong = [team, ...labels].some(({ length }) => length > FILTER_LENGTH_MAX);

@@ -27,7 +27,7 @@ export function countReady(pods: readonly PodSummary[]): string | undefined {
 export function renderPodTree(
   groups: readonly PodGroup[],
   podsMax: number,
-  logPathOf: (pod: PodSummary) => string,
+  logPathOf: (pod: PodSummary) => string | undefined,
 ): ElementContent {
   if (groups.length === 0) return undefined;
   const items = groups.map((group) => {
@@ -59,7 +59,7 @@ export function describePodGroup(
 
 function renderPod(
   { name, condition, state, containers }: PodSummary,
-  href: string,
+  href: string | undefined,
 ): ElementContent {
   const { iconName, tone } = POD_STYLES[condition];
   const restarts = containers.reduce((sum, each) => sum + each.restarts, 0);
@@ -67,7 +67,8 @@ function renderPod(
     name,
     html.span({ class: "tag" }, state),
     restarts > 0 && html.small(countText(restarts, "restart")),
-    containers.some((each) => each.state === "Running" || each.lastExit) &&
+    href !== undefined &&
+      containers.some((each) => each.state === "Running" || each.lastExit) &&
       html.a({ href, "aria-label": `Log of ${name}` }, "Log"),
   );
   return html.li({ "data-tone": tone }, html.p({ class: "pod" }, icon(iconName), html.span(text)));

@@ -523,3 +523,12 @@ test("among 1,000 stacks, a namespace's right costs no review per stack, and a l
   world.nowMs += 15_000;
   expect((await send("GET /stacks/s500", bearer("viewer"))).status).toBe(200);
 });
+
+test("/status.json gives no empty list while the user's stacks may not have been found yet", async () => {
+  const { send, setDocument } = await serve();
+  setDocument(pageOf({ ...stackOf("platform"), lastPassAt: "" }));
+  expect((await send("GET /status.json", bearer("viewer"))).status).toBe(503);
+  expect((await send("GET /status.json", bearer("admin"))).status).toBe(200);
+  setDocument(pageOf(stackOf("platform")));
+  expect((await send("GET /status.json", bearer("viewer"))).status).toBe(200);
+});

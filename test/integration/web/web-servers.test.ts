@@ -100,6 +100,7 @@ describe("the page", () => {
   test.each([
     ["/", "text/html; charset=utf-8", '<a href="/stacks/shop">'],
     ["/stacks?page=2", "text/html; charset=utf-8", '<a href="/stacks/shop">'],
+    ["/stacks?state=&page=", "text/html; charset=utf-8", '<a href="/stacks/shop">'],
     ["/stacks/shop?tab=diagnostics", "text/html; charset=utf-8", "Writes since startup"],
     ["/stacks/shop?tab=drift", "text/html; charset=utf-8", "ConfigMap/<wbr>shop/<wbr>&lt;b&gt;"],
     ["/search?q=%3Cb%3E", "text/html; charset=utf-8", "0 objects match “&lt;b&gt;”"],
@@ -135,6 +136,25 @@ describe("the page", () => {
       "Not found. Available paths: /, /stacks/<name>, /commits/<id>, /edits, /fleet, /search, /events and /status.json.\n",
     ]);
   });
+
+  test.each([
+    ["/commits/1a2b3c4/", "/commits/1a2b3c4"],
+    ["/stacks/shop/?tab=drift", "/stacks/shop?tab=drift"],
+    ["/stacks/", "/stacks"],
+  ])("%s leads to %s", async (path, location) => {
+    const response = await httpRequest(await startPage(), path);
+    expect([response.status, response.headers["location"]]).toEqual([303, location]);
+  });
+
+  test.each(["/stacks?state=unknown", "/commits/no-hash", "/nowhere"])(
+    "a browser that asks for %s gets a page with a way back",
+    async (path) => {
+      const headers = { accept: "text/html" };
+      const response = await fetch(`http://127.0.0.1:${await startPage()}${path}`, { headers });
+      expect(response.status).toBe(404);
+      expect(await response.text()).toContain('<a href="/">All stacks</a>');
+    },
+  );
 
   test.each([
     ["localhost", 200],

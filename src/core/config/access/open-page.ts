@@ -7,6 +7,11 @@ export function isPageOpen({ auth, page }: AgentConfig["agent"]): boolean {
   return auth === undefined && !isLoopback(page.host);
 }
 
+/** Whether the cluster is simulated, and only this machine can read its page. */
+export function isLocalDemo({ agent, cluster }: AgentConfig): boolean {
+  return cluster.connect === "embedded" && isLoopback(agent.page.host);
+}
+
 /**
  * Why an agent must not run with this configuration. Other commands may use it, because they serve no
  * page, and `install` moves such a page to the pod's loopback.

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { LiveView } from "../../../../src/agent/manager/live-view.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type ExamplePaths, exampleHintLines } from "../../../../src/cli/commands/run.ts";
 import { parseConfigFile } from "../../../../src/cli/context/config.ts";
@@ -61,7 +62,10 @@ test("paths with special characters are quoted for the shell", () => {
 });
 
 /** Runs the stack `shop` and its child `web` for a minute. The named stack fails to open. */
-async function runWithFailingStack(failingName: string): Promise<LockstepResult> {
+async function runWithFailingStack(
+  failingName: string,
+  onServe?: (view: LiveView) => void,
+): Promise<LockstepResult> {
   const fake = openFakeStack();
   const { clock, source, reconciler } = fake;
   source.commit({ "apps/web/sky.yaml": configMapText("sky", "blue") });
@@ -75,7 +79,10 @@ async function runWithFailingStack(failingName: string): Promise<LockstepResult>
     overrides: {
       signal: stop.signal,
       watchConfig: () => () => undefined,
-      serve: async () => async () => undefined,
+      async serve(_config, { view }) {
+        onServe?.(view);
+        return async () => undefined;
+      },
       seedExample: async () => undefined,
       openManagerPorts: async () => ({
         clock,
@@ -110,6 +117,14 @@ test("a child that cannot start is tried again, and does not stop the agent", as
   const { code, stderr } = await runWithFailingStack("web");
   expect(code).toBe(0);
   expect(stderr.match(/the stack cannot start: no such scheme/g)?.length).toBeGreaterThan(1);
+});
+
+test("from its first request on, the page lists the configured stacks as not in sync", async () => {
+  let statuses: unknown;
+  await runWithFailingStack("", (view) => {
+    statuses = view.read().stacks.map(({ status }) => status);
+  });
+  expect(statuses).toMatchObject([{ name: "shop", inSync: false }]);
 });
 
 function configWith(agent: object): string {

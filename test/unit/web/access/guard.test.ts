@@ -44,6 +44,15 @@ test.each([
   expect(reply.status).toBe(status);
 });
 
+test.each([
+  [{ kind: "stack", verb: "rollback" }, 403],
+  [{ kind: "object" }, 200],
+  [{ kind: "log" }, 200],
+])("in the demo, a route that needs %j answers %i", async (right, status) => {
+  const reply = await guardWithoutLogin({}, true)({ ...STREAM, needs: () => [right] }, visitOf());
+  expect(reply.status).toBe(status);
+});
+
 test("the visitor of an open route has no right", async () => {
   const route = { needs: "nothing", handle: async ({ visitor }) => visitor.may({ kind: "log" }) };
   expect(await setUp().guard(route, visitOf())).toBe(false);

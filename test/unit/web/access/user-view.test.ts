@@ -6,7 +6,7 @@ import { StackOwners } from "../../../../src/web/access/concealment.ts";
 import { UserRights } from "../../../../src/web/access/rights.ts";
 import { UserView } from "../../../../src/web/access/user-view.ts";
 import { fakeView } from "../../../support/agent/fake-view.ts";
-import { stackStatus } from "../../../support/documents/status-builder.ts";
+import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 
 const GET_POD = { group: "", resource: "pods", namespace: "cart", name: "web", verb: "get" };
@@ -55,6 +55,16 @@ test("a new stack of another team is concealed in a status and in a message", as
   );
   setDocument(pageOf(own, stackOf("d", "payroll")));
   expect(user.conceal("see stack d")).toBe("the details involve another team's stack");
+});
+
+test.each([
+  ["a", ["cart"]],
+  [undefined, []],
+])("the page of the stack %s has links to the logs in %j", async (name, expected) => {
+  const objects = ["cart", "payroll"].map((each) => objectStatus(`Deployment.apps/${each}/web`));
+  const { user } = await openView(inCart, stackOf("a", "cart", { objects }));
+  await user.refreshVerbs(name);
+  expect(user.read().stacks[0].logNamespaces).toEqual(expected);
 });
 
 test("a stack has the buttons of the user's verbs only", async () => {

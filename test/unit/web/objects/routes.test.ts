@@ -118,6 +118,24 @@ describe("an object's page", () => {
     expect(html).toContain("&lt;i&gt;probe output");
   });
 
+  test.each<[Right["kind"][], string[]]>([
+    [[], ["kubectl logs -n shop web -c app --previous.", "kubectl get -n shop pod/web -o yaml."]],
+    [["log"], [">Logs</a>", "kubectl get -n shop pod/web -o yaml."]],
+    [
+      ["log", "object"],
+      [">Logs</a>", ">Manifest</a>"],
+    ],
+  ])("with the rights %j offers %j", async (rights, expected) => {
+    const html = (await (await runShop()).get("object", POD, ...rights)).replaceAll("</code>", "");
+    const offers = [
+      ">Logs</a>",
+      ">Manifest</a>",
+      "kubectl logs -n shop web -c app --previous.",
+      "kubectl get -n shop pod/web -o yaml.",
+    ];
+    expect(offers.filter((each) => html.includes(each))).toEqual(expected);
+  });
+
   test("shows a pod's age and node, and marks only the declared field that differs", async () => {
     const { clock, cluster, get } = await runShop();
     const pod = cluster.objects.get(keyFrom("Pod/shop/web"));
@@ -182,6 +200,11 @@ describe("a log", () => {
       { kind: "stack", verb: "get", stack: "shop" },
       { kind: "log", namespace: "shop", pod: "web" },
     ]);
+  });
+
+  test("that the visitor may not read is replaced by the command", async () => {
+    const html = await (await runShop()).get("log", POD);
+    expect(html).toMatch(/^403 .*kubectl logs -n shop web -c app --previous/s);
   });
 
   test("stays text, is masked, and says which right Lockstep lacks", async () => {

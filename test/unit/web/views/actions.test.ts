@@ -13,7 +13,7 @@ import {
   stackStatus,
 } from "../../../support/documents/status-builder.ts";
 import { rolloutRecords } from "../../../support/rollout/records.ts";
-import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
+import { inspectPods, pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, renderStackPage } from "../../../support/web/page-text.ts";
 
 const WAITING = {
@@ -131,9 +131,22 @@ test("a rolled-back stack asks for a fix, and its button says what it would depl
 test("a crash is told once, before the facts, with a link to the log", () => {
   const blockers = [blockerStatus(CRASHING.id, { reason: "Stalled", have: "exit code 42" })];
   const objects = [CRASHING, objectStatus("Deployment.apps/shop/web", { blockers })];
-  const { html, text } = render({ objects }, {});
+  const { html, text } = render({ objects }, { logNamespaces: ["shop"] });
   expect(text.match(/exit code 42/g)).toHaveLength(1);
   expect(html).toMatch(/exit code 42.{0,80}\/shop\/log\?id=.*class="facts"/);
+});
+
+test.each<[string, Partial<PageStack>]>([
+  ["without a login", {}],
+  ["with the right only in another namespace", { verbs: [], logNamespaces: ["cart"] }],
+])("%s, a crash has the command for its log once, and no link", (_, fields) => {
+  const objects = [{ ...CRASHING, cause: { ...CRASHING.cause, container: "api" } }];
+  const [pod] = inspectPods("api", "failing").groups[0].pods;
+  const pods = [{ ...pod, containers: [{ state: "Running", image: "api", restarts: 1 }] }];
+  const groups = [{ owners: [], pods }];
+  const { html, text } = render({ objects }, { ...fields, inspect: () => ({ groups }) });
+  expect(text.match(/kubectl logs -n shop api-1 -c api --previous/g)).toHaveLength(1);
+  expect(html).not.toContain("/log?");
 });
 
 test("an object depends on the stacks of dependsOn", () => {
