@@ -125,6 +125,7 @@ export class LiveViewStore implements LiveView {
       readStatus: () => status,
       isStandby: false,
       ...(stack.state.current && {
+        hasStoredRollback: Boolean(stack.state.current.content.rollback),
         rollouts: formatTreeHistory({
           ...stack.state.current.content,
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),

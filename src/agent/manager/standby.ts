@@ -233,6 +233,7 @@ export class Standby {
     };
     this.#deps.view.showStored(name, {
       readStatus: once(() => root.setup.mask.apply(readShown())),
+      hasStoredRollback: Boolean(readStoredState(live ?? {}).rollback),
       rollouts: formatTreeHistory(readStoredState(live ?? {})),
       lastPassAt: live === undefined ? "" : new Date(this.#deps.clock.now()).toISOString(),
       stack: this.#visited.get(name) ?? (config.parent === undefined ? root : undefined),

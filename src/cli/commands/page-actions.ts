@@ -207,7 +207,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<Outcome>>> = 
     const { choice, preview } = prepared.value;
     const denial = await checkReach(run, choice.rollback.to);
     if (denial !== undefined) return denial;
-    const parts = listPreview(preview, { nowMs: context.now(), palette: PLAIN });
+    const parts = listPreview(preview, { nowMs: context.now(), palette: PLAIN, isForAction: true });
     const kept = preview.keptForData && { keepsData: true };
     if (choice.kind !== "chosen") return { outcome: "refused", ...describePlan(parts), ...kept };
     const rollouts = [choice.target, ...choice.undone].map(({ commit, number }) => [

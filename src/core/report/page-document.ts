@@ -47,6 +47,10 @@ export interface PageStack extends FollowingStack {
   readonly isFetchFailingAbove?: boolean;
   /** Set with `apply.manual`. */
   readonly isManual?: boolean;
+  /** Whether it has stored a rollback, which `resume` ends here even if it follows an ancestor's. */
+  readonly hasStoredRollback?: boolean;
+  /** Set if it has children that the visitor may not see. */
+  readonly hasHiddenChildren?: boolean;
   readonly mode: Mode;
   readonly source: SourceRef & { readonly url: string; readonly path: string };
   /** The configured forge, for links. Without it, the forge is inferred from `source.url`. */

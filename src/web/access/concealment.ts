@@ -8,15 +8,20 @@ import { childStateOf, summarizeChildren } from "../../core/report/status/childr
 import { isInferred } from "../../core/rollout/graph/model/origin.ts";
 import { listAccounts, listWords } from "./hidden-names.ts";
 import { Omission, type Visibility } from "./omission.ts";
+import type { NamedStack } from "./rights.ts";
 
 /** Which stacks exist, and which have an object. All visitors share it. */
 export class StackOwners {
   readonly #statuses = new Map<string, StackStatus>();
+  readonly #namespaces = new Map<string, string>();
+  #currentNames: ReadonlySet<string> = new Set();
   readonly #stacksById = new Index<string>();
   readonly #listWords = memoize(listOwnWords);
 
   update(stacks: readonly PageStack[]): void {
-    for (const { status } of stacks) {
+    this.#currentNames = new Set(stacks.map(({ status }) => status.name));
+    for (const { namespace, status } of stacks) {
+      this.#namespaces.set(status.name, namespace);
       const previous = this.#statuses.get(status.name);
       this.#statuses.set(status.name, status);
       if (previous?.objects === status.objects && previous.orphans === status.orphans) continue;
@@ -28,6 +33,13 @@ export class StackOwners {
   /** A removed stack still counts, because a history may name it. */
   hasStack(name: string): boolean {
     return this.#statuses.has(name);
+  }
+
+  /** The stacks that were gone at the last update, and where RBAC granted the rights on each. */
+  listRemoved(): readonly NamedStack[] {
+    return [...this.#namespaces].flatMap(([name, namespace]) =>
+      this.#currentNames.has(name) ? [] : { namespace, status: { name } },
+    );
   }
 
   /** It only grows. */
@@ -45,8 +57,11 @@ export class StackOwners {
     );
   }
 
+  /** A removed stack counts only until another has the object. */
   stacksOf(id: string): ReadonlySet<string> {
-    return this.#stacksById.get(withoutGroup(id));
+    const all = this.#stacksById.get(withoutGroup(id));
+    const current = new Set([...all].filter((name) => this.#currentNames.has(name)));
+    return current.size > 0 ? current : all;
   }
 }
 
@@ -139,8 +154,9 @@ export class Concealment {
     const names = stack.dependsOn?.map((name) => (this.#visible.has(name) ? name : OTHER_TEAM));
     const dependsOn = names && [...new Set(names)];
     const edges = keepOwnEdges(stack.edges, this.#omission);
+    const hasHiddenChildren = shown.length < children.length;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the status is still masked
-    return { ...stack, ...(copies as PageStack), dependsOn, edges, rollouts };
+    return { ...stack, ...(copies as PageStack), dependsOn, edges, hasHiddenChildren, rollouts };
   }
 
   /** Conceals any data. The status of a hidden stack is left out. @param stacks Including hidden ones. */

@@ -16,7 +16,9 @@ const LIMITS = {
 export const READ_LOGS = { group: "", resource: "pods/log", verb: "get" } as const;
 
 type Scope = Pick<Permission, "namespace" | "name">;
-type NamedStack = Pick<PageStack, "namespace"> & { readonly status: { readonly name: string } };
+export type NamedStack = Pick<PageStack, "namespace"> & {
+  readonly status: { readonly name: string };
+};
 
 /** From the widest to the narrowest. One answer for a namespace saves one for each of its stacks. */
 const SCOPES: readonly ((stack: NamedStack) => Scope)[] = [

@@ -1,6 +1,11 @@
 import { randomUUID } from "node:crypto";
 import type { LiveView } from "../../agent/manager/live-view.ts";
-import { ACTION_VERBS, type Action, LOCAL_VERBS } from "../../core/config/access/verbs.ts";
+import {
+  ACTION_VERBS,
+  type Action,
+  LOCAL_VERBS,
+  type StackVerb,
+} from "../../core/config/access/verbs.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
@@ -9,7 +14,7 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { AccessReviews, UserIdentity } from "../../ports/login-ports.ts";
 import type { Right, Visitor } from "../http/route-table.ts";
 import { Concealment, type StackOwners } from "./concealment.ts";
-import { READ_LOGS, UserRights } from "./rights.ts";
+import { type NamedStack, READ_LOGS, UserRights } from "./rights.ts";
 
 export interface UserViewDeps {
   readonly view: LiveView;
@@ -95,8 +100,12 @@ export class UserView implements Visitor {
 
   async refresh(): Promise<void> {
     const { stacks } = this.#deps.view.read();
-    const denied = new Set(await this.#rights.findDenied(stacks, "get"));
-    const shown = stacks.filter((each) => !denied.has(each));
+    const denied = new Set<NamedStack>(await this.#rights.findDenied(stacks, "get"));
+    if (denied.size > 0) this.#deps.owners.update(this.#deps.view.read().stacks);
+    // A plan or a history may name a removed stack, such as one that a rollback has taken away.
+    const removed = denied.size > 0 ? this.#deps.owners.listRemoved() : [];
+    for (const each of await this.#rights.findDenied(removed, "get")) denied.add(each);
+    const shown = [...stacks, ...removed].filter((each) => !denied.has(each));
     const isSame = shown.every((each) => this.#visible.get(each.status.name) === each.namespace);
     if (isSame && shown.length === this.#visible.size) return;
     this.#visible = new Map(shown.map(({ status, namespace }) => [status.name, namespace]));
@@ -113,8 +122,16 @@ export class UserView implements Visitor {
     );
     await this.#refreshLogs([...failing, ...(stack?.status.objects ?? [])]);
     if (stack === undefined) return;
+    const below = this.#listDescendants(stack.status.name);
     const denials = await Promise.all(
-      ACTION_VERBS.map(async (verb) => this.#rights.findDenied([stack], verb)),
+      ACTION_VERBS.map(async (verb) => {
+        let denied = await this.#rights.findDenied([stack], verb);
+        for (const each of listVerbsBelow(verb)) {
+          if (denied.length > 0) break;
+          denied = await this.#rights.findDenied(below, each);
+        }
+        return denied;
+      }),
     );
     const verbs = ACTION_VERBS.filter((_, index) => denials[index]?.length === 0);
     if (stack.verbs && haveSameItems(verbs, stack.verbs)) return;
@@ -162,15 +179,9 @@ export class UserView implements Visitor {
     const stack = stacks.find(({ status }) => status.name === name);
     const isAllowed = await this.#rights.hasOn(stack ?? { namespace: "", status: { name } }, verb);
     if (!isAllowed || LOCAL_VERBS.includes(verb)) return isAllowed;
-    const children = Map.groupBy(stacks, ({ status }) => status.parent);
-    const descendants = new Set(children.get(name));
-    for (const { status } of descendants) {
-      for (const child of children.get(status.name) ?? []) descendants.add(child);
-    }
+    const descendants = this.#listDescendants(name);
     const future = reach.map((each) => ({ namespace: each.namespace, status: each }));
-    // A plan shows the descendants' changes.
-    const verbs = verb === "suspend" || verb === "resume" ? [verb] : ([verb, "get"] as const);
-    for (const each of verbs) {
+    for (const each of listVerbsBelow(verb)) {
       for (const denied of await this.#rights.findDenied([...descendants, ...future], each)) {
         // The list's denial may be old.
         if (!(await this.#rights.hasOn(denied, each))) return false;
@@ -179,8 +190,23 @@ export class UserView implements Visitor {
     return true;
   }
 
+  #listDescendants(name: string): readonly PageStack[] {
+    const children = Map.groupBy(this.#deps.view.read().stacks, ({ status }) => status.parent);
+    const descendants = new Set(children.get(name));
+    for (const { status } of descendants) {
+      for (const child of children.get(status.name) ?? []) descendants.add(child);
+    }
+    return [...descendants];
+  }
+
   #onChange(): void {
     this.#last = undefined;
     for (const listener of this.#listeners) listener();
   }
+}
+
+/** What a verb on a stack needs on each of its descendants. A plan shows their changes. */
+function listVerbsBelow(verb: StackVerb): readonly StackVerb[] {
+  if (LOCAL_VERBS.includes(verb)) return [];
+  return verb === "suspend" || verb === "resume" ? [verb] : [verb, "get"];
 }

@@ -1,5 +1,6 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
+import { uniqueBy } from "../../core/model/base/collections.ts";
 import { timeText } from "../../core/model/base/time.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { PlanBlock } from "../../core/report/diff/plan-blocks.ts";
@@ -101,7 +102,7 @@ export function showActionForm(
         ? html.p({ class: "request", "data-tone": "good" }, html.strong("Done."))
         : hint(effect),
       warning,
-      verb === "rollback" && renderTargets(stack, path, values.to),
+      verb === "rollback" && renderTargets(stack, path, values.to, outcome === "refused"),
       outcome === "plan-changed" &&
         html.p(
           { class: "problem", role: "alert" },
@@ -263,26 +264,32 @@ function renderHotfixFields(stack: PageStack | undefined, values: FormValues): E
   ];
 }
 
-/** Links to the plans for the other good commits. */
+/** Links to the plans for the other good commits. Without a plan, they are the only way on. */
 function renderTargets(
   stack: PageStack | undefined,
   path: string,
   to: string | undefined,
+  isRefused: boolean,
 ): ElementContent {
-  const links = parseRollouts(stack?.rollouts)
-    .filter(
-      (each) => each.outcome === "succeeded" && ![stack?.status.revision, to].includes(each.commit),
-    )
-    .map((each) =>
-      html.li(
-        html.a(
-          { href: `${path}?to=${each.commit}` },
-          `${nameRollout(each)} ${changeOf(each).subject}`,
-        ),
+  const records = parseRollouts(stack?.rollouts);
+  const excluded = [records[0]?.commit, stack?.status.rollback?.from, to];
+  const good = records.filter(
+    ({ commit, outcome }) => outcome === "succeeded" && !excluded.includes(commit),
+  );
+  const links = uniqueBy(good, ({ commit }) => commit).map((each) =>
+    html.li(
+      html.a(
+        { href: `${path}?to=${each.commit}` },
+        `${nameRollout(each)} ${changeOf(each).subject}`,
       ),
-    );
+    ),
+  );
   // Without `to`, the first is the one that the plan shows.
-  return links.length <= (to === undefined ? 1 : 0)
+  return links.length <= (to === undefined && !isRefused ? 1 : 0)
     ? undefined
-    : html.details(html.summary("Choose the commit"), html.ul(links));
+    : html.details(
+        { open: isRefused ? "" : undefined },
+        html.summary("Choose the commit"),
+        html.ul(links),
+      );
 }

@@ -65,11 +65,15 @@ export function renderFetchButton(stack: string, label = ACTION_LABELS.fetch): P
 
 /** The rollback that `resume` would end. It ends a suspension first. */
 export function findResumedRollback({
-  status: { rollback, suspended },
+  hasStoredRollback,
+  status,
 }: PageStack): PageStack["status"]["rollback"] {
-  const isSuspended =
-    suspended !== undefined && (suspended.manual ?? suspended.inheritedFrom) === undefined;
-  return isSuspended || rollback?.inheritedFrom !== undefined ? undefined : rollback;
+  const isOwn = hasStoredRollback === true || status.rollback?.inheritedFrom === undefined;
+  return isOwn && !hasOwnSuspension(status) ? status.rollback : undefined;
+}
+
+function hasOwnSuspension({ suspended }: PageStack["status"]): boolean {
+  return suspended !== undefined && (suspended.manual ?? suspended.inheritedFrom) === undefined;
 }
 
 /** Says what an action does to this stack: a sync with `apply.manual` is its approval. */
@@ -102,9 +106,7 @@ export function renderButtons(
       (isHeldByUpgrade(status) || (needsApproval(stack) && mayNeedApproval(status, stacks))),
     rollback: canRollBack(stack),
     hotfix: status.hotfixes !== undefined || status.objects.some(canHotfix),
-    resume: [isSuspended ? status.suspended : undefined, status.rollback].some(
-      (hold) => hold !== undefined && hold.inheritedFrom === undefined,
-    ),
+    resume: hasOwnSuspension(status) || findResumedRollback(stack) !== undefined,
     restart: !isSuspended && status.objects.some(canRestart),
     retry: listFailedHooks(status).length > 0,
     confirm: findConfirmation(status) !== undefined,

@@ -35,6 +35,9 @@ export function renderObjects(context: StackContext): PageNode | undefined {
     return undefined;
   }
   if (objects.length === 0 && (children?.total ?? 0) > 0) return undefined;
+  if (objects.length === 0 && context.stack.hasHiddenChildren === true) {
+    return emptyNote("No objects of its own", "It declares child stacks that you may not see.");
+  }
   return objects.length === 0 ? renderNoObjects(context.stack) : renderBoard(context);
 }
 

@@ -17,7 +17,7 @@ import { elementId, labelledItem } from "../html/elements.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
-import { renderEndButton, renderStep } from "./actions.ts";
+import { findResumedRollback, renderEndButton, renderStep } from "./actions.ts";
 import { linkCommits, pullRequestLink } from "./forge-links.ts";
 import { stackLink } from "./route.ts";
 
@@ -85,10 +85,12 @@ function renderNote(
   { label, object, parts, pullRequest, step }: IncidentNote,
   stack: PageStack,
 ): PageNode {
+  // The stack's own button ends a rollback that it has stored, so nobody above it need be asked.
+  const hasOwnButton = label === "rollback" && findResumedRollback(stack) !== undefined;
   return labelledItem(
     LABELS[label],
     sentence(renderParts(parts, stack), pullRequest && pullRequestLink(pullRequest)),
-    step && renderStep(stack, step),
+    step && !hasOwnButton && renderStep(stack, step),
     object !== undefined && renderEndButton(stack, object),
   );
 }

@@ -88,11 +88,14 @@ export function renderPreview(document: RollbackDocument, view: View): string {
   return paintPlan(listPreview(document, view), view.palette);
 }
 
-export function listPreview(document: RollbackDocument, view: View): PlanParts {
+export function listPreview(
+  document: RollbackDocument,
+  view: View & { readonly isForAction?: boolean },
+): PlanParts {
   const { name, plan, rollback, target, undone } = document;
   const head = [{ text: name, tone: "strong", role: "stack" }, ": "] as const;
   if (target === undefined) {
-    const text = `a rollback to ${nameTarget(document)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, use --to`;
+    const text = `a rollback to ${nameTarget(document)} was already requested ${ageText(rollback.since, view.nowMs)} ago; to go further back, ${view.isForAction === true ? "choose the commit" : "use --to"}`;
     return [[...head, text], ...warnOfActiveHooks(document), ...listObstacles(document)];
   }
   const rolloutsWithHooks = undone.filter(

@@ -2,12 +2,14 @@ import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { Permission } from "../../../../src/core/config/install/rbac.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
+import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
 import { StackOwners } from "../../../../src/web/access/concealment.ts";
 import { UserRights } from "../../../../src/web/access/rights.ts";
 import { UserView } from "../../../../src/web/access/user-view.ts";
 import { fakeView } from "../../../support/agent/fake-view.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
+import { pageLines, renderStackPage } from "../../../support/web/page-text.ts";
 
 const GET_POD = { group: "", resource: "pods", namespace: "cart", name: "web", verb: "get" };
 
@@ -71,6 +73,36 @@ test("a stack has the buttons of the user's verbs only", async () => {
   const { user } = await openView(({ verb }) => /get|sync/.test(verb), stackOf("a", "cart"));
   await user.refreshVerbs("a");
   expect(user.read().stacks[0].verbs).toEqual(["sync"]);
+});
+
+test("a parent has no button that a hidden child would deny, and does not look empty", async () => {
+  const children = summarizeChildren([childStateOf("b", stackStatus({ name: "b" }))], []);
+  const { user } = await openView(
+    inCart,
+    stackOf("a", "cart", { children }),
+    stackOf("b", "payroll", { parent: "a" }),
+  );
+  await user.refreshVerbs("a");
+  expect(user.read().stacks[0].verbs.toSorted()).toEqual(["fetch", "hotfix", "restart", "retry"]);
+  const text = pageLines(renderStackPage(user.read())).join("\n");
+  expect(text).toContain("child stacks that you may not see");
+  expect(text).not.toContain("no manifests");
+});
+
+test("a removed stack is concealed only if it was another team's, or its object now is", async () => {
+  const [kept, taken] = ["ConfigMap/cart/kept", "ConfigMap/cart/taken"];
+  const { setDocument, user } = await openView(
+    inCart,
+    stackOf("a", "cart"),
+    stackOf("mail", "cart", { objects: [kept, taken].map((id) => objectStatus(id)) }),
+    stackOf("wages", "payroll"),
+  );
+  user.read();
+  const heir = stackOf("c", "payroll", { objects: [objectStatus(taken)] });
+  setDocument(pageOf(stackOf("a", "cart"), heir));
+  await user.refresh();
+  const lines = ["see stack mail", `create ${kept}`, "see stack wages", `create ${taken}`];
+  expect(lines.filter((line) => user.conceal(line) === line)).toEqual(lines.slice(0, 2));
 });
 
 test.each([
