@@ -472,9 +472,10 @@ export class ChildStacks {
   /** Resolves once a child's ancestors have stored the rollouts to which its own belongs. @throws {ClusterError} */
   async waitForAncestorRollouts({ name, parent }: StackConfig, start: RolloutStart): Promise<void> {
     const feed = parent && this.#feeds.get(parent.name);
-    if (feed === undefined || feed.record.released.has(name)) return;
+    if (feed === undefined) return;
     if (parent?.environment !== undefined && feed.record.declarations?.environments) return;
-    await feed.announcedRollouts.add(parent?.sharesCommit ? start : undefined);
+    const isReleased = feed.record.released.has(name);
+    await feed.announcedRollouts.add(parent?.sharesCommit ? { ...start, isReleased } : undefined);
   }
 
   /**

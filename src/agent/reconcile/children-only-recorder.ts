@@ -16,7 +16,7 @@ import type { RolloutOrigin } from "../../core/report/history/transitions.ts";
 import type { ParentRecord } from "../children/parent-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
-import type { StateStore } from "../state/store.ts";
+import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { RolloutRegistry } from "./child-rollouts.ts";
 
 type Records = readonly RolloutRecord[];
@@ -25,7 +25,7 @@ interface Deps {
   readonly setup: Pick<StackSetup, "config">;
   readonly registry: RolloutRegistry;
   readonly source: Pick<SourceTracker, "active">;
-  readonly state: Pick<StateStore, "current" | "isWritable" | "write">;
+  readonly state: Pick<InheritingStateStore, "awaitsSync" | "current" | "isWritable" | "write">;
 }
 
 interface History {
@@ -50,7 +50,9 @@ export class ChildrenOnlyRecorder {
 
   /** Stores the rollout that these rollouts of children begin, if any. Calls must not overlap. */
   async begin(starts: readonly RolloutStart[]): Promise<void> {
-    const { commit, isAhead } = this.#given;
+    const released = starts.find(({ isReleased }) => isReleased);
+    const commit = released?.commit ?? this.#given.commit;
+    const isAhead = released !== undefined || this.#given.isAhead || this.#deps.state.awaitsSync;
     const history = this.#history.history();
     const [newest] = history;
     if (!isAhead || !newest || newest.commit === commit || !this.#deps.state.isWritable) return;

@@ -4,6 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
+import { waitedSinceField } from "../../core/plan/inventory/child-rollback.ts";
 import {
   countUnreported,
   reparseRollouts,
@@ -84,6 +85,7 @@ interface Deps extends ObserverDeps {
     InheritingStateStore,
     | "allowsWrites"
     | "ancestorHistories"
+    | "awaitsSync"
     | "current"
     | "expectRollouts"
     | "isWritable"
@@ -259,9 +261,11 @@ export class RolloutRecorder {
    * first. Calls must not overlap.
    * @throws {ClusterError}
    */
-  async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
+  async recordForChildren(starts: readonly RolloutStart[]): Promise<void> {
     const { source, state } = this.#deps;
-    await this.#childrenOnly.begin(childRollouts);
+    await this.#childrenOnly.begin(starts);
+    const childRollouts = starts.filter(({ isReleased }) => isReleased !== true);
+    if (childRollouts.length === 0 && starts.length > 0) return;
     const { desired, target } = source;
     function mayWrite(): boolean {
       return state.isWritable && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
@@ -559,6 +563,7 @@ export class RolloutRecorder {
       ...origin,
       ...change,
       ...resumed,
+      ...this.#describeWait(origin),
       ...this.#childrenOnly.describeDeclarations(),
     };
     const begun = beginRollout(
@@ -567,6 +572,13 @@ export class RolloutRecorder {
       this.#mask,
     );
     return origin.childrenOnly ? begun : beginWatch(begun, this.#judgementContext);
+  }
+
+  #describeWait({ commit, trigger }: RolloutOrigin): Pick<RolloutRecord, "waitedSince"> {
+    const { setup, source, state } = this.#deps;
+    const isTip = commit === source.tip && this.lastChange.commit !== undefined;
+    if (trigger !== "commit" || !isTip || setup.config.parent?.sharesCommit !== true) return {};
+    return waitedSinceField(this.lastChange.status?.seenAt, state.ancestorHistories.flat());
   }
 
   get #judgementContext(): Pick<RolloutObservation, "nowMs" | "rules"> {

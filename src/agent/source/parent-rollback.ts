@@ -135,11 +135,7 @@ export class ParentRollbackFollower {
       const waiting = await this.#findUndoneWaiting(request, tip, from);
       return waiting && this.#rollbackOf(request, target, waiting);
     }
-    // A rollout that follows a rollback may be a resume, which no undone commit has caused.
-    const mayBeResume = undone.length === 1 && records[1]?.trigger === "rollback";
-    const isUnchanged =
-      mayBeResume && !request.isTipMissing && !(await this.#hasChanged(request, from.commit));
-    return isUnchanged ? undefined : this.#rollbackOf(request, target, from);
+    return this.#rollbackOf(request, target, from);
   }
 
   #listUndone(

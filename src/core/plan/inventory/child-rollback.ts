@@ -10,7 +10,7 @@ import type { StoredRollback } from "./stored-rollback.ts";
 interface UndoneInParent {
   readonly target: RolloutRecord;
   readonly undone: readonly RolloutRecord[];
-  readonly rollback: Pick<StoredRollback, "oneStep">;
+  readonly rollback: Pick<StoredRollback, "automatic" | "oneStep">;
 }
 
 /**
@@ -19,27 +19,27 @@ interface UndoneInParent {
  */
 export function listUndoneInChild(
   records: readonly RolloutRecord[],
-  { rollback, target, undone }: UndoneInParent,
+  parent: UndoneInParent,
   child: { readonly hasOwnSource?: boolean; readonly isDeclarationChanged?: boolean } = {},
 ): readonly RolloutRecord[] {
+  const { rollback, undone } = parent;
   // The child has taken its one step back already. Undoing that would bring back the release that it left.
   if (rollback.oneStep && records[0]?.trigger === "rollback") return [];
   const changedAt = child.isDeclarationChanged === true ? undone.at(-1)?.start : undefined;
   return records.filter(
     (each) =>
       (changedAt !== undefined && each.start >= changedAt && each.trigger !== "rollback") ||
-      (child.hasOwnSource !== true && isUndone(each, target, undone)),
+      (child.hasOwnSource !== true && isUndone(each, parent)),
   );
 }
 
 /**
- * Whether a child's rollout goes back with its parent's `undone` rollouts. A child stays at the last commit
- * that changed it, and the parent has no rollout of a commit that was held, so the times decide too.
+ * Whether a child's rollout brought a change that came after its parent's `target`. The parent need not have
+ * a rollout of that change, so it does not matter who let the child begin, or when.
  */
 function isUndone(
-  { commit, end, overrodeWindow, removedBy, start, trigger }: RolloutRecord,
-  target: RolloutRecord,
-  undone: readonly RolloutRecord[],
+  { commit, end, removedBy, start, trigger, waitedSince }: RolloutRecord,
+  { rollback, target, undone }: UndoneInParent,
 ): boolean {
   // A sibling may still have been rolling out the target.
   const joins = undone.some(
@@ -47,11 +47,30 @@ function isUndone(
   );
   if (start <= (target.end ?? target.start) && !joins) return false;
   if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
+  if (waitedSince !== undefined && wasDueAt(target, waitedSince)) return false;
   if (undone.some((each) => each.commit === commit)) return true;
   if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
   if (trigger !== "commit" || commit === target.commit) return false;
-  // One that ended before the parent moved on only caught up with the target, as after a suspension.
-  return overrodeWindow === true || end === undefined || undone.some((each) => each.start <= end);
+  // `onFailure` has looked for migrations only in the rollouts of the parent, so an earlier release stays.
+  return !rollback.automatic || end === undefined || undone.some((each) => each.start <= end);
+}
+
+/** Whether a rollout has what its children had got by `time`. With the other triggers, it may be of an old commit. */
+function wasDueAt({ start, trigger }: RolloutRecord, time: string): boolean {
+  return ["commit", "found"].includes(trigger) && Date.parse(time) <= Date.parse(start);
+}
+
+/**
+ * The field for a child's new rollout, if an ancestor has finished one without it since it got the change.
+ * @param seenAt When it got the change.
+ */
+export function waitedSinceField(
+  seenAt: string | undefined,
+  ancestorRollouts: readonly RolloutRecord[],
+): Pick<RolloutRecord, "waitedSince"> {
+  if (seenAt === undefined) return {};
+  const hasWaited = ancestorRollouts.some((each) => each.end && wasDueAt(each, seenAt));
+  return hasWaited ? { waitedSince: seenAt } : {};
 }
 
 /**

@@ -47,8 +47,8 @@ export const rolloutRecordSchema = z.object({
   /** It succeeded for what it changes, but a skipped object, the parent or another child is not rolled out. */
   partial: z.literal(true).exactOptional(),
   /**
-   * Only children ran it, because their parent was invalid or rolled back. It is computed from their records,
-   * and has the `number` of the rollout that their parent ran meanwhile.
+   * Only children ran it, because their parent was invalid, rolled back, unapproved or held by a window. It is
+   * computed from their records, and has the `number` of the rollout that their parent ran meanwhile.
    */
   childrenOnly: z.literal(true).exactOptional(),
   /** Another tool released it, while the stack only observed. */
@@ -115,6 +115,8 @@ export const rolloutRecordSchema = z.object({
   secrets: z.array(z.string()).exactOptional(),
   /** For a child that only prunes: the commit of the parent's rollout that removed the objects. */
   removedBy: z.string().exactOptional(),
+  /** For a child that caught up with an ancestor's rollout, as after a suspension: when it got the change. */
+  waitedSince: z.string().exactOptional(),
   /** A hook of this rollout has started. */
   startedHooks: z.literal(true).exactOptional(),
   /** The id of the first Job that it created or replaced, other than a hook or a harmless one. */

@@ -39,7 +39,10 @@ type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 /**
  * The start of a child's rollout. The parent is told about it before the child stores the record.
  */
-export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start" | "removedBy">;
+export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start" | "removedBy"> & {
+  /** Set if a trailer has released the child from its parent's window. */
+  readonly isReleased?: boolean;
+};
 
 /** The newest rollouts of the children that follow their parent's repository and ref. */
 export function listSameSourceRollouts(

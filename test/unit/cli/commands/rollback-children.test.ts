@@ -136,7 +136,8 @@ test("a child that overrode its parent's window is in the plan, and does not mar
   await agent.release(app("db", "2.0.0"));
   expect(agent.tags()).toEqual(["1.0.0", "1.0.0", "2.0.0"]);
   await agent.wait(50_000);
-  expect(agent.history()).toEqual([["db 1.0.0 2.0.0", "web 1.0.0 2.0.0"]]);
+  // The release of `web` is a rollout of the children only.
+  expect(agent.history()).toEqual([["db 1.0.0 2.0.0"]]);
   expect(agent.records()[0]?.overrodeWindow).toBeUndefined();
   expect(agent.plan().versions).toEqual(["db 2.0.0 1.0.0", "web 2.0.0 1.0.0"]);
 });
