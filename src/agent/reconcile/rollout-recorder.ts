@@ -576,9 +576,9 @@ export class RolloutRecorder {
 
   #describeWait({ commit, trigger }: RolloutOrigin): Pick<RolloutRecord, "waitedSince"> {
     const { setup, source, state } = this.#deps;
-    const isTip = commit === source.tip && this.lastChange.commit !== undefined;
+    const isTip = commit === source.tip && source.changedBy !== undefined;
     if (trigger !== "commit" || !isTip || setup.config.parent?.sharesCommit !== true) return {};
-    return waitedSinceField(this.lastChange.status?.seenAt, state.ancestorHistories.flat());
+    return waitedSinceField(source.changes.lastChange?.seenAt, state.ancestorHistories.flat());
   }
 
   get #judgementContext(): Pick<RolloutObservation, "nowMs" | "rules"> {

@@ -6,7 +6,14 @@ import { once } from "../model/base/memoize.ts";
 import type { CommitSummary } from "../report/documents/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
 import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
-import { type ChangeLog, isMadeBy, type LoggedChange, mayChange, STACK_PREFIX } from "./log.ts";
+import {
+  type ChangeLog,
+  isMadeBy,
+  isRejected,
+  type LoggedChange,
+  mayChange,
+  STACK_PREFIX,
+} from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
 export interface Ancestor {
@@ -25,6 +32,7 @@ export function findDeclaring(
   own: ChangeLog,
   ancestors: readonly Ancestor[],
 ): readonly CommitSummary[] {
+  const valid = own.changes.filter((each) => !isRejected(each));
   for (const { child, log } of ancestors) {
     if (log === undefined) return range;
     const naming = log.changes.filter((each) => mayDeclare(each, child));
@@ -32,8 +40,8 @@ export function findDeclaring(
     if (found.length > 0) return found;
     // A declaration may reach the child after its commit has, as when it waited for an approval.
     const [late] = naming.filter(({ objects }) => objects !== undefined);
-    const isNew = late && late.seenAt >= (own.changes[0]?.seenAt ?? "");
-    if (isNew && !own.changes.some((each) => isMadeBy(each, late.commit))) return [late];
+    const isNew = late && late.seenAt >= (valid[0]?.seenAt ?? "");
+    if (isNew && !valid.some((each) => isMadeBy(each, late.commit))) return [late];
   }
   return [];
 }
