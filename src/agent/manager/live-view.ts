@@ -52,7 +52,11 @@ type StackView = Omit<PageStack, "edges" | "status"> & {
 export class LiveViewStore implements LiveView {
   readonly #agent: Agent;
   readonly #inspector = new ObjectInspector();
-  readonly #repositories = new RepositoryView((name) => this.#views.get(name)?.stack);
+  readonly #repositories = new RepositoryView({
+    get: (name) => this.#views.get(name)?.stack,
+    viewOf: (name) => this.#views.get(name),
+    tipOf: (name) => this.statusOf(name)?.tip,
+  });
   readonly #promotions = new PromotionView((name) => this.statusOf(name));
   readonly #calls = new CallView();
   readonly #listeners = new Set<() => void>();
@@ -126,6 +130,7 @@ export class LiveViewStore implements LiveView {
       isStandby: false,
       ...(stack.state.current && {
         hasStoredRollback: Boolean(stack.state.current.content.rollback),
+        changes: stack.source.changes.text ?? stack.state.current.content.changes,
         rollouts: formatTreeHistory({
           ...stack.state.current.content,
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),

@@ -1,32 +1,34 @@
 import { LRUCache } from "lru-cache";
-import pLimit from "p-limit";
+import {
+  isRejected,
+  type LoggedChange,
+  parseChangeLog,
+  STACK_PREFIX,
+} from "../../core/changes/log.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
-import { truncate } from "../../core/model/base/text.ts";
 import { listAt, textAt } from "../../core/model/object/json.ts";
 import { podTemplateOrPodOf } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
-import {
-  ChangedFiles,
-  type KnownCommit,
-  type RecentCommits,
-  type StackRepository,
-} from "../../core/report/commits/repository.ts";
+import type { RecentCommits } from "../../core/report/commits/stack.ts";
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
+import { summarizeCommit } from "../../core/report/history/transitions.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import type { CommitHistory } from "../../ports/source-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** For how long the fleet's reports, and a failure to read Git, are reused. */
 const REUSE_MS = 15_000;
 const HISTORIES_MAX = 50;
-const CACHED_FILES_MAX = 100_000;
-const LINE_LENGTH_MAX = 200;
+
+interface Stacks {
+  get(name: string): Reconciler | undefined;
+  viewOf(name: string): Pick<PageStack, "changes"> | undefined;
+  /** The newest commit that the stack's status accounts for. */
+  tipOf(name: string): string | undefined;
+}
 
 interface Read<Value> {
   readonly value: Promise<Value>;
@@ -38,7 +40,7 @@ interface Read<Value> {
  * and all visitors share the results. No input of a visitor reaches Git.
  */
 export class RepositoryView {
-  readonly #stacks: { get(name: string): Reconciler | undefined };
+  readonly #stacks: Stacks;
   readonly #memos = new Memos();
   /** By repository and tip. */
   readonly #histories = new LRUCache<string, Read<RecentCommits | undefined>>({
@@ -46,24 +48,19 @@ export class RepositoryView {
   });
   /** By repository. */
   readonly #reports = new Map<string, Read<readonly BranchReport[]>>();
-  readonly #changes = new LRUCache<string, ChangedFiles>({
-    maxSize: CACHED_FILES_MAX,
-    sizeCalculation: ({ size }) => Math.min(CACHED_FILES_MAX, size + 50),
-  });
-  /** One comparison at a time, so that the passes keep their share of the clone. */
-  readonly #comparisons = pLimit(1);
 
-  constructor(stackOf: (name: string) => Reconciler | undefined) {
-    this.#stacks = { get: stackOf };
+  constructor(stacks: Stacks) {
+    this.#stacks = stacks;
   }
 
   /** @param root The top-level stack. */
   open(
     config: StackConfig,
     root: StackConfig,
-  ): Pick<PageStack, "images" | "readFleet" | "repository"> {
+  ): Pick<PageStack, "images" | "listAncestorChanges" | "readFleet" | "readRecent"> {
     return {
-      repository: () => this.#describe(config),
+      readRecent: async () => this.#readRecent(config.name),
+      listAncestorChanges: () => this.#listAncestorChanges(config),
       images: () => {
         const { source } = this.#stacks.get(config.name) ?? {};
         return source?.desired
@@ -74,24 +71,15 @@ export class RepositoryView {
     };
   }
 
-  #describe(config: StackConfig): StackRepository {
-    const { name, parent, source } = config;
-    const stack = this.#stacks.get(name);
-    const checkouts = [stack?.source.active, stack?.source.tipRevision];
-    // A footprint of the whole repository only says that the paths are unknown.
-    const read = checkouts.flatMap((each) => each?.footprint ?? []).filter((each) => each !== ".");
-    const own = hasFolder(config) ? [normalizeFolder(source.path)] : [];
-    const children =
-      (stack && this.#memos.call(groupByParent, stack.setup.stacks.current).get(name)) ?? [];
-    const except = children
-      .filter((each) => each.parent?.sharesCommit === true && hasFolder(each))
-      .map((each) => normalizeFolder(each.source.path))
-      .filter((each) => !own.some((path) => isWithin(path, each)));
-    return {
-      files: { paths: [...new Set([...own, ...read])], except },
-      declaredIn: parent?.sharesCommit === true ? parent.file : undefined,
-      readRecent: async () => this.#readRecent(name),
-    };
+  #listAncestorChanges({ name, parent }: StackConfig): readonly LoggedChange[] {
+    const lineage = parent?.sharesCommit === true ? parent.lineage : [];
+    const ids = new Set([...lineage, name].map((each) => STACK_PREFIX + each));
+    return lineage
+      .flatMap((each) => this.#stacks.viewOf(each) ?? [])
+      .flatMap((view) => this.#memos.call(listValidChanges, view))
+      .filter(
+        ({ objects = [], only }) => only !== "children" || objects.some(({ id }) => ids.has(id)),
+      );
   }
 
   /** A child stays at the last commit that touched it, so the tip is that of the stack that fetches. */
@@ -100,8 +88,9 @@ export class RepositoryView {
     if (stack === undefined) return undefined;
     const { config, ports } = stack.setup;
     if (config.parent?.sharesCommit === true) return this.#readRecent(config.parent.name);
-    const { tip } = stack.source;
-    if (tip === "") return undefined;
+    // A commit that the leader has yet to examine would seem to change nothing.
+    const tip = this.#stacks.tipOf(name) ?? "";
+    if (tip === "" || stack.source.tip === "") return undefined;
     const key = `${config.source.url} ${tip}`;
     const known = this.#histories.get(key);
     if (known !== undefined && ports.clock.now() < known.untilMs) return known.value;
@@ -117,46 +106,16 @@ export class RepositoryView {
   ): Promise<RecentCommits | undefined> {
     const history = await setup.ports.source.readHistory?.(tip).catch(tolerate(SourceError));
     if (history === undefined) return undefined;
-    function toLine(text: string): string {
-      const masked = maskCredentials(source.inputs.secrets.mask(setup.mask.apply(text)));
-      return truncate(masked.trim().split(/\r?\n/, 1)[0] ?? "", LINE_LENGTH_MAX);
+    function mask(text: string): string {
+      return source.inputs.secrets.mask(setup.mask.apply(text));
     }
-    const commits = history.commits.map(
-      ({ author, committedAtMs, id, message, parents }): KnownCommit => ({
-        id,
-        parents,
-        subject: toLine(message),
-        author: toLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, "")),
+    return new Map(
+      history.commits.map(({ committedAtMs, id, parents, ...texts }) => {
         // Unlike `toISOString`, this accepts any time.
-        at: new Date(committedAtMs).toJSON() || "",
+        const at = new Date(committedAtMs).toJSON() || "";
+        return [id, { commit: id, parents, at, ...summarizeCommit(texts, mask) }];
       }),
     );
-    const { readTree } = history;
-    let retryAtMs = 0;
-    return {
-      commits: new Map(commits.map((each) => [each.id, each])),
-      compare: async (before, after) =>
-        this.#changes.get(`${before} ${after}`) ??
-        this.#comparisons(async () => {
-          if (setup.ports.clock.now() < retryAtMs) return undefined;
-          const changes = await this.#compare(readTree, before, after).catch(tolerate(SourceError));
-          if (changes === undefined) retryAtMs = setup.ports.clock.now() + REUSE_MS;
-          return changes;
-        }),
-    };
-  }
-
-  async #compare(
-    readTree: CommitHistory["readTree"],
-    before: string | undefined,
-    after: string,
-  ): Promise<ChangedFiles> {
-    const key = `${before} ${after}`;
-    const changes =
-      this.#changes.get(key) ??
-      new ChangedFiles(before === undefined ? [] : await readTree(before), await readTree(after));
-    this.#changes.set(key, changes);
-    return changes;
   }
 
   /** @throws {SourceError} */
@@ -180,15 +139,8 @@ export class RepositoryView {
   }
 }
 
-/** A child that never had a valid declaration has only a placeholder as its path. */
-function hasFolder({ parent, source }: StackConfig): boolean {
-  const isPlaceholder =
-    parent?.invalid?.hasLastGood === false && normalizeFolder(source.path) === ".";
-  return parent?.isChartOnly !== true && !isPlaceholder;
-}
-
-function groupByParent({ all }: StackSet): ReadonlyMap<string | undefined, readonly StackConfig[]> {
-  return Map.groupBy(all, ({ parent }) => parent?.name);
+function listValidChanges({ changes }: Pick<PageStack, "changes">): readonly LoggedChange[] {
+  return parseChangeLog(changes)?.changes.filter((each) => !isRejected(each)) ?? [];
 }
 
 function listImages(

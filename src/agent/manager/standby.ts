@@ -231,10 +231,12 @@ export class Standby {
         false,
       );
     };
+    const state = readStoredState(live ?? {});
     this.#deps.view.showStored(name, {
       readStatus: once(() => root.setup.mask.apply(readShown())),
-      hasStoredRollback: Boolean(readStoredState(live ?? {}).rollback),
-      rollouts: formatTreeHistory(readStoredState(live ?? {})),
+      hasStoredRollback: Boolean(state.rollback),
+      rollouts: formatTreeHistory(state),
+      changes: state.changes,
       lastPassAt: live === undefined ? "" : new Date(this.#deps.clock.now()).toISOString(),
       stack: this.#visited.get(name) ?? (config.parent === undefined ? root : undefined),
       load: async (detail) => void (await this.load(name, detail)),

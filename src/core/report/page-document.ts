@@ -57,7 +57,7 @@ export interface PageStack extends FollowingStack {
   readonly forge?: ForgeAddress | undefined;
   /** Whether the status is the stored one, because this process does not run the stack. */
   readonly isStandby?: boolean | undefined;
-  /** On a standby, `edges`, `inspect`, `images` and `repository` are empty until this has resolved. */
+  /** On a standby, `edges`, `inspect`, `images` and `readRecent` are empty until this has resolved. */
   readonly load?: ((detail: StackDetail) => Promise<void>) | undefined;
   /** RFC 3339, when the last pass ended, or a standby read the status; empty before the first. */
   readonly lastPassAt: string;
@@ -69,6 +69,8 @@ export interface PageStack extends FollowingStack {
    * that are shown need parsing.
    */
   readonly rollouts?: string | undefined;
+  /** The images of the workloads in Git, by object id. */
+  readonly images?: () => ReadonlyMap<string, readonly string[]>;
   /** Looks at one of the stack's objects now. Absent before the first pass. */
   readonly inspect?: ((id: string) => Inspection | undefined) | undefined;
   /**

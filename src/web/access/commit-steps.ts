@@ -24,9 +24,7 @@ export async function findActionable(visitor: Visitor, trace: CommitTrace): Prom
     const allowed = await select(stacks, "fetch");
     return uniqueBy(allowed, ({ source }) => JSON.stringify({ ...source, path: "" })).map(nameOf);
   }
-  const names = new Set(
-    trace.stacks.flatMap(({ name, state }) => (state === "failed" ? name : [])),
-  );
+  const names = new Set(trace.stacks.flatMap(({ isFailing, name }) => (isFailing ? name : [])));
   const failed = stacks.filter((each) => names.has(nameOf(each)));
   return (await select(failed, "rollback")).map(nameOf);
 }

@@ -4,7 +4,12 @@ import { dequal } from "dequal";
 import { LRUCache } from "lru-cache";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { findCommits } from "../../core/report/commits/search.ts";
-import { readHistories, traceCommit } from "../../core/report/commits/trace.ts";
+import {
+  type CommitTrace,
+  type Histories,
+  readHistories,
+  traceCommit,
+} from "../../core/report/commits/trace.ts";
 import type { PageDocument } from "../../core/report/page-document.ts";
 import { findActionable } from "../access/commit-steps.ts";
 import { readFleetAs } from "../access/fleet.ts";
@@ -104,18 +109,30 @@ function loaderOf(route: Route, now: () => number): Load | undefined {
   }
   if (route.kind === "commit") {
     return async (visitor, memos) => {
-      const histories = await readHistories(visitor.read().stacks, memos);
-      const trace = await traceCommit(histories, route.commit);
+      const trace = conceal(visitor, traceCommit(await readAs(visitor, memos), route.commit));
       return { trace, actionable: await findActionable(visitor, trace) };
     };
   }
   if (route.kind !== "search" || route.query === "") return undefined;
   return async (visitor, memos) => ({
-    commits: await findCommits(
-      await readHistories(visitor.read().stacks, memos),
-      wordsOf(route.query),
-    ),
+    commits: findCommits(await readAs(visitor, memos), wordsOf(route.query)),
   });
+}
+
+async function readAs(visitor: Visitor, memos: Memos): Promise<Histories> {
+  const stacks = await readHistories(visitor.read().stacks, memos);
+  return { stacks, showsAllCommits: visitor.user === undefined };
+}
+
+/** A visitor's copy of a stack has the whole log, whose objects and errors may name hidden stacks. */
+function conceal(visitor: Visitor, trace: CommitTrace): CommitTrace {
+  if (trace.kind !== "found") return trace;
+  const shown = visitor.concealData(
+    trace.stacks.map(({ cause, objects, state }) =>
+      state === "rejected" ? { cause } : { objects },
+    ),
+  );
+  return { ...trace, stacks: trace.stacks.map((each, index) => ({ ...each, ...shown[index] })) };
 }
 
 function withLookup(document: PageDocument, lookup: LiveLookup | undefined): PageDocument {

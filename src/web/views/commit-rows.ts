@@ -15,7 +15,9 @@ const STYLES: Readonly<Record<CommitStage, BadgeStyle>> = {
   waiting: { label: "Waiting", iconName: "pause", tone: "held" },
   "rolling-out": { label: "Rolling out", iconName: "rolling", tone: "moving" },
   live: { label: "Live", iconName: "ready", tone: "good" },
+  "partly-replaced": { label: "Partly replaced", iconName: "ready", tone: "quiet" },
   replaced: { label: "Replaced", iconName: "dash", tone: "quiet" },
+  reverted: { label: "Reverted", iconName: "undo", tone: "quiet" },
   unchanged: { label: "No change", iconName: "dash", tone: "quiet" },
 };
 

@@ -1,15 +1,17 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
+import { STACK_PREFIX } from "../../core/changes/log.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import type { CommitStage, Deadline } from "../../core/report/commits/progress.ts";
+import type { CommitStage, Deadline, Successor } from "../../core/report/commits/progress.ts";
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
+import type { ObjectFate } from "../../core/report/commits/remains.ts";
 import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.ts";
 import { explainCheck } from "../../core/report/messages/checks.ts";
 import { commitUrl } from "../../core/report/messages/forge-urls.ts";
 import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { describeVersionChange } from "../../core/report/messages/rollouts.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
-import { ago, elementId, hint, timeLeft } from "../html/elements.ts";
+import { ago, elementId, hint, joinFirst, timeLeft } from "../html/elements.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence as asSentence } from "../html/sentence.ts";
 import { html } from "../html/tags.ts";
@@ -21,11 +23,16 @@ import { fact, renderHeader } from "./header.ts";
 import { mayReadLogs } from "./kubectl.ts";
 import { describePromotion } from "./promotion.ts";
 import { stackLink } from "./route.ts";
+import { renderObjectName } from "./stack-context.ts";
 import { renderListing } from "./stack-list.ts";
 
-/** The most stacks that are listed, and the most versions and checks of each. */
+/** The most stacks that are listed, and the most checks and unfolded objects of each. */
 const STACKS_MAX = 300;
 const LINES_MAX = 10;
+const NAMES_MAX = 5;
+
+const NO_CHANGE = { state: "unchanged", promotion: undefined } as const;
+const NOT_RECORDED = { ...commitAppearance(NO_CHANGE), label: "Not recorded" };
 
 type FoundTrace = Extract<CommitTrace, { kind: "found" }>;
 
@@ -74,41 +81,49 @@ function renderTrace(
   visible: ReadonlyMap<string, PageStack>,
   actionable: readonly string[],
 ): Content {
-  const { commit, details, isPartial, seenBy, stacks: all } = trace;
+  const { commit, details, seenBy, stacks: all } = trace;
   // A right may have ended since the lookup.
   const stacks = all.filter(({ name }) => visible.has(name));
   const title = `Commit ${shortCommit(commit)}`;
-  const style = stacks[0] && commitAppearance(stacks[0]);
+  const unrecorded = trace.unrecorded.filter((name) => visible.has(name));
+  const isUnrecorded = stacks.length === 0 && unrecorded.length > 0;
+  const style = isUnrecorded ? NOT_RECORDED : commitAppearance(stacks[0] ?? NO_CHANGE);
   const rows = stacks.slice(0, STACKS_MAX).flatMap((each) => {
     const stack = visible.get(each.name);
     return stack === undefined
       ? []
-      : renderStackRow(each, stack, commit, actionable.includes(each.name));
+      : renderStackRow(each, stack, {
+          commit,
+          visible,
+          mayRollBack: actionable.includes(each.name),
+        });
   });
   const content = [
     renderHeader({
       trail: [],
       title,
-      badge: style && badge(style, style.label),
+      badge: badge(style, style.label),
       sentence: details?.subject,
       facts: listFacts(trace, visible.get(seenBy)),
     }),
     stacks.length === 0
-      ? html.p({ class: "sentence" }, "It is fetched, and changes none of your stacks.")
+      ? !isUnrecorded &&
+        html.p({ class: "sentence" }, "It is fetched, and changes none of your stacks.")
       : renderListing(
           { id: "commit-stacks", title: "Stacks that it changed", count: stacks.length },
           html.ul({ class: "commit-rows" }, rows),
           stacks.length > rows.length && hint(`${stacks.length - rows.length} more`),
         ),
-    isPartial &&
-      hint(
-        "Its files cannot be compared, so the list has the stacks that rolled out at this commit. It may include the changes of earlier commits.",
+    unrecorded.length > 0 &&
+      html.p(
+        { class: isUnrecorded ? "sentence" : "hint" },
+        "What it changed in ",
+        joinFirst(unrecorded, NAMES_MAX, (name) => stackLink(name)),
+        " is not recorded, because it is older than the changes that Lockstep keeps.",
       ),
   ];
-  const state = style
-    ? `${style.label.toLowerCase()}, ${countText(stacks.length, "stack")}`
-    : "no change";
-  return { summary: `${title}: ${state}`, content };
+  const count = stacks.length > 0 ? `, ${countText(stacks.length, "stack")}` : "";
+  return { summary: `${title}: ${style.label.toLowerCase()}${count}`, content };
 }
 
 function listFacts(
@@ -124,20 +139,29 @@ function listFacts(
   ];
 }
 
+interface RowContext {
+  readonly commit: string;
+  readonly visible: ReadonlyMap<string, PageStack>;
+  readonly mayRollBack: boolean;
+}
+
 function renderStackRow(
   traced: TracedStack,
   stack: PageStack,
-  commit: string,
-  mayRollBack: boolean,
+  { commit, mayRollBack, visible }: RowContext,
 ): PageNode {
-  const { cause, checks = [], deadlines = [], name, promotion } = traced;
+  const {
+    cause,
+    checks = [],
+    deadlines = [],
+    isFailing = false,
+    name,
+    promotion,
+    suspects = [],
+  } = traced;
   const style = commitAppearance(traced);
   const nameOf = createObjectNamer(stack.status);
-  const isMoving = ["rolling-out", "waiting", "live", "replaced", "unchanged"].includes(
-    traced.state,
-  );
-  // Once the stack has moved on, its objects and its rollback concern another commit.
-  const isFailing = traced.state === "failed" && traced.successor === undefined;
+  const isMoving = !["failed", "rejected", "rolled-back", "reverted"].includes(traced.state);
   return html.li(
     { id: elementId("commit", name), class: "commit-stack" },
     html.p({ class: "commit-name" }, joinWithSpaces(stackLink(name), badge(style, style.label))),
@@ -147,8 +171,13 @@ function renderStackRow(
         { class: "commit-facts" },
         cause !== undefined &&
           fact(traced.state === "rolling-out" ? "Now" : "Why", asSentence(cause)),
+        suspects.length > 0 &&
+          fact(
+            "Also named",
+            joinFirst(suspects, NAMES_MAX, (it) => commitLink(it)),
+          ),
         isFailing && renderStalled(stack),
-        renderVersions(traced, nameOf),
+        renderObjects(traced, stack, visible),
         checks.slice(0, LINES_MAX).map((each) => fact("Check", explainCheck(each, nameOf))),
         deadlines.map(({ at, kind }) => fact(DEADLINE_LABELS[kind], timeLeft(at))),
         promotion &&
@@ -160,11 +189,47 @@ function renderStackRow(
   );
 }
 
-function renderVersions({ rollout }: TracedStack, nameOf: (id: string) => string): ElementContent {
-  const lines = (rollout?.versions ?? [])
-    .slice(0, LINES_MAX)
-    .map((each) => html.div(`${nameOf(each.id)} ${describeVersionChange(each)}`));
-  return lines.length > 0 && fact(lines.length === 1 ? "Version" : "Versions", lines);
+const FATES: Readonly<Record<ObjectFate, string | undefined>> = {
+  kept: undefined,
+  amended: "changed since, but keeps this image",
+  unknown: "may have changed since",
+  replaced: "changed since",
+  reverted: "reverted",
+};
+
+function renderObjects(
+  { objectCount, objects, state }: TracedStack,
+  { status }: PageStack,
+  visible: RowContext["visible"],
+): ElementContent {
+  const nameOf = createObjectNamer(status);
+  const existing = new Set([...status.objects, ...status.orphans].map(({ id }) => id));
+  const lines = objects.flatMap(({ fate, id, images = [], version }) => {
+    if (id.startsWith(STACK_PREFIX)) {
+      // The name of a stack that is gone may be another team's too.
+      const name = id.slice(STACK_PREFIX.length);
+      return visible.has(name) ? html.div("The declaration of ", stackLink(name)) : [];
+    }
+    const href = existing.has(id) ? objectPath(status.name, id) : undefined;
+    const note = state !== "live" && FATES[fate];
+    return html.div(
+      joinWithSpaces(
+        renderObjectName(nameOf(id), href),
+        version ? describeVersionChange(version) : images.length > 0 && images.join(", "),
+        note && html.small(note),
+      ),
+    );
+  });
+  const folded = lines.slice(LINES_MAX);
+  const unlistedCount = objectCount - lines.length;
+  return (
+    objectCount > 0 &&
+    fact(countText(objectCount, "object"), [
+      lines.slice(0, LINES_MAX),
+      folded.length > 0 && html.details(html.summary(`${folded.length} more`), folded),
+      unlistedCount > 0 && html.div(html.small(`${unlistedCount} not listed`)),
+    ])
+  );
 }
 
 function renderStalled(stack: PageStack): ElementContent {
@@ -193,32 +258,57 @@ const DEADLINE_LABELS: Readonly<Record<Deadline["kind"], string>> = {
 };
 
 const SENTENCES: Readonly<Record<CommitStage, string>> = {
-  failed: "Its rollout failed",
-  rejected: "It is not applied, because the newest commit is invalid for this stack",
+  failed: "It is named as a cause of a rollout that failed",
+  rejected: "It was not applied, because the stack's files are invalid at this commit",
   "rolled-back": "Its rollout began",
   waiting: "It is fetched, but not fully applied yet",
   "rolling-out": "Its rollout began",
   live: "It rolled out",
-  replaced: "It reached the stack",
-  unchanged: "It changed the stack's files, but left nothing to roll out",
+  "partly-replaced": "A part of its change still runs",
+  replaced: "Each of its objects has changed again",
+  reverted: "Its objects are as they were before it",
+  unchanged: "It made the stack valid again, and left nothing to roll out",
 };
 
-function explainState({ rollout, state, successor }: TracedStack, commit: string): ElementContent {
-  const { commit: tip, end, start, trigger } = rollout ?? {};
-  const at = ["live", "failed"].includes(state) ? end : start;
-  const isFound = trigger === "found";
-  const arrival = tip === commit || isFound ? undefined : tip;
+/** The time of its rollout that a sentence ends with. */
+const TIMES: Readonly<Partial<Record<CommitStage, "end" | "start">>> = {
+  failed: "end",
+  "rolled-back": "start",
+  "rolling-out": "start",
+  live: "end",
+};
+
+function explainState(traced: TracedStack, commit: string): ElementContent {
+  const { companions, partOf, rollout, state, successor } = traced;
+  const time = TIMES[state];
+  const at = time && rollout?.[time];
+  const isFound = rollout?.trigger === "found" && state === "live";
+  const links = joinFirst(companions, NAMES_MAX, (each) => commitLink(each));
   return [
-    isFound && state === "live" ? "The stack was found to run it" : SENTENCES[state],
-    at !== undefined && state !== "waiting" && [" ", ago(at)],
-    arrival !== undefined && [", together with ", commitLink(arrival)],
+    isFound ? "The stack was found to run it" : SENTENCES[state],
+    at !== undefined && [" ", ago(at)],
+    time && state !== "failed" && companions.length > 0 && [", together with ", links],
     ".",
-    successor && [
-      successor.isRollback ? " The stack was rolled back to " : " The stack has moved on to ",
-      commitLink(successor.commit),
-      ".",
-    ],
+    successor && explainSuccessor(successor),
+    partOf !== undefined && explainGroup(partOf, commit),
   ];
+}
+
+function explainGroup(newest: string, commit: string): ElementContent {
+  return newest === commit
+    ? " This covers earlier commits too, which cannot be told apart from it."
+    : [
+        " This is the result of ",
+        commitLink(newest),
+        ", which includes it and was examined as a whole.",
+      ];
+}
+
+function explainSuccessor({ commit, kind }: Successor): ElementContent {
+  if (kind === "input") return " A setting, variable or chart version has changed since.";
+  return kind === "rollback"
+    ? [" The stack was rolled back to ", commitLink(commit), "."]
+    : [" Its objects were last changed by ", commitLink(commit), "."];
 }
 
 function explainCommitPromotion(promotion: CommitPromotion, commit: string): ElementContent {

@@ -8,6 +8,7 @@ import {
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
 import { findApproval } from "../../core/report/history/approvals.ts";
+import { LISTED_MAX as RECORDED_MAX } from "../../core/report/history/transitions.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
 import {
@@ -194,6 +195,10 @@ function renderVersions({ versions }: RolloutRecord, context: StackContext): Ele
     ),
   );
   if (versions.length <= LISTED_MAX) return list;
-  const summary = html.summary(countText(versions.length, "version change"));
+  const summary = html.summary(
+    versions.length < RECORDED_MAX
+      ? countText(versions.length, "version change")
+      : `${versions.length} or more version changes`,
+  );
   return html.details({ class: "older" }, summary, list);
 }

@@ -56,7 +56,7 @@ export function renderSearch(
   const summary = words.length === 0 ? "Search" : `${counts} match “${query}”`;
   const advice = "add a word to narrow the search";
   const rule =
-    "Every word must occur in a stack's name, parent, labels, path, commit or state, in an object's kind, namespace, name, phase, version, image or pods' names, or in a commit's id or subject.";
+    "Every word must occur in a stack's name, parent, labels, path, commit or state, in an object's kind, namespace, name, phase, version, image or pods' names, or in a commit's id, subject, author or images.";
   return {
     summary,
     content: [

@@ -6,6 +6,7 @@ import {
   EDITS,
   FAMILY,
   ONE_STACK,
+  PUSHES,
   RELEASES,
   runSeeds,
   SIBLINGS,
@@ -127,6 +128,16 @@ describe("manual edits end once, and a merge keeps what was ticked, through cras
     { timeout: 300_000 },
     async (range) => {
       expect(await runSeeds(EDITS, range)).toEqual([]);
+    },
+  );
+});
+
+describe("blame and each commit's state are the same, whether commits are pushed one by one or together", () => {
+  test.each(seedRangesOfShard(PUSHES, 0))(
+    "seeds $from to $to",
+    { timeout: 300_000 },
+    async (range) => {
+      expect(await runSeeds(PUSHES, range)).toEqual([]);
     },
   );
 });

@@ -3,6 +3,7 @@ import { playCalls } from "./calls/scenario.ts";
 import { playDefaults } from "./defaults/scenario.ts";
 import { playEdits } from "./edits/scenario.ts";
 import { FamilyScenario } from "./family/scenario.ts";
+import { playPushes } from "./pushes/scenario.ts";
 import { playCauses } from "./releases/causes.ts";
 import { playReleases } from "./releases/scenario.ts";
 import { Scenario } from "./scenario.ts";
@@ -70,6 +71,11 @@ export const CALLS: Simulation = {
 export const EDITS: Simulation = {
   seedCount: suiteSize({ sample: 4, soak: 600 }),
   play: playEdits,
+};
+
+export const PUSHES: Simulation = {
+  seedCount: suiteSize({ sample: 4, soak: 1000 }),
+  play: playPushes,
 };
 
 /** Seeds from `from` up to, but excluding, `to`. */

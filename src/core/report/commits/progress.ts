@@ -1,11 +1,14 @@
+import { listCommitsOf } from "../../changes/authors.ts";
+import { isMadeBy, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
 import type { CheckStatus } from "../documents/judgement.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import { isTipRejected, withoutReady } from "../documents/status-predicates.ts";
-import { describeValidationError } from "../messages/errors.ts";
+import { changeOf } from "../documents/named-commit.ts";
+import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
+import type { ObjectStatus } from "../documents/status-document.ts";
+import { hasSkippedChange, isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainWindow } from "../messages/incidents.ts";
 import { describeStack } from "../messages/overview.ts";
-import { assess } from "../verdict/assessment.ts";
-import type { FollowingStack } from "./stack.ts";
+import { listChangesIn, listRunning, type StackHistory } from "./position.ts";
+import { findRemains, isOwnChange, type RemainingObject, type Remains } from "./remains.ts";
 
 /** The most urgent first. */
 export const COMMIT_STAGES = [
@@ -15,7 +18,9 @@ export const COMMIT_STAGES = [
   "waiting",
   "rolling-out",
   "live",
+  "partly-replaced",
   "replaced",
+  "reverted",
   "unchanged",
 ] as const;
 export type CommitStage = (typeof COMMIT_STAGES)[number];
@@ -25,12 +30,29 @@ export interface CommitProgress {
   readonly state: CommitStage;
   /** Why it waits or has failed. */
   readonly cause?: string | undefined;
-  /** The rollout that brought it, which may be that of a later commit. */
-  readonly rollout?: RolloutRecord | undefined;
-  /** The commit that the stack runs in its place. */
-  readonly successor?: { readonly commit: string; readonly isRollback: boolean } | undefined;
+  /** The objects that it changed. Bounded. */
+  readonly objects: readonly (RemainingObject & { readonly version?: Version | undefined })[];
+  /** Including those that are not listed. */
+  readonly objectCount: number;
+  /** The rollout that brought it, or that failed because of it. */
+  readonly rollout?: Pick<RolloutRecord, "end" | "start" | "trigger"> | undefined;
+  /** The other commits that changed the stack in the rollout that brought it. */
+  readonly companions: readonly string[];
+  /** What has taken its place, or a part of it. An `input` is a setting, variable or chart version. */
+  readonly successor?: Successor | undefined;
+  /** The other commits that its failure names. */
+  readonly suspects?: readonly string[];
+  /** The stack still fails because of it. */
+  readonly isFailing?: boolean;
   readonly checks?: readonly CheckStatus[] | undefined;
   readonly deadlines?: readonly Deadline[];
+}
+
+type Version = RolloutRecord["versions"][number];
+
+export interface Successor {
+  readonly kind: "commit" | "input" | "rollback";
+  readonly commit: string;
 }
 
 export interface Deadline {
@@ -40,125 +62,153 @@ export interface Deadline {
   readonly at: string;
 }
 
-export interface CommitFacts {
-  readonly commit: string;
-  readonly stack: Pick<FollowingStack, "mode" | "status">;
-  /** Newest first. */
-  readonly records: readonly RolloutRecord[];
-  /** Whether another commit is this one, or descends from it. */
-  readonly includes: (commit: string) => boolean;
-  /** A later commit that changed the same files has arrived together with it. */
-  readonly isOvertaken: boolean;
-  /** The stack stays at an earlier commit, because later ones have put its files back. */
-  readonly isCancelled: boolean;
+type Verdict = Pick<CommitProgress, "state"> & Partial<CommitProgress>;
+
+export const NO_OBJECTS = { objects: [], objectCount: 0, companions: [] } as const;
+
+/** A change, and what the stack has made of it. */
+interface Facts extends StackHistory {
+  readonly change: LoggedChange;
+  readonly isRunning: boolean;
+  readonly remains: Remains;
+  /** The rollouts that had it, newest first. */
+  readonly having: readonly RolloutRecord[];
 }
 
-/**
- * The first rollout that included the commit, and the one before it. A parent also records the
- * rollouts of its children, and those do not count.
- */
-export function findFirstRollout({
-  includes,
-  records,
-  stack,
-}: Pick<CommitFacts, "includes" | "records" | "stack">):
-  | { readonly first: RolloutRecord; readonly previous: RolloutRecord | undefined }
-  | undefined {
-  const first = records.findLast(
-    ({ commit, trigger }) => trigger !== "rollback" && includes(commit),
-  );
-  const previous = records.find(({ number }) => number + 1 === first?.number);
-  const isForChildren =
-    stack.status.children && previous && first && isSameContent(first, previous);
-  return first === undefined || isForChildren ? undefined : { first, previous };
-}
-
-/** Reads the stack's rollout records, or its verdict while the commit has none. It judges nothing itself. */
-export function findProgress(facts: CommitFacts): CommitProgress {
-  const { commit, includes } = facts;
-  const found = findFirstRollout(facts);
-  if (found === undefined) return describeUnrecorded(facts);
-  const { first, previous } = found;
-  const last = findLastChange(facts, first);
-  const successor = {
-    commit: last.commit,
-    isRollback: !includes(last.commit) && last.trigger === "rollback",
+/** The state of the commit that made one change of a stack's log. It answers only for that change. */
+export function findProgress(change: LoggedChange, history: StackHistory): CommitProgress {
+  const { log, records } = history;
+  if (isRejected(change)) return { state: "rejected", cause: change.error, ...NO_OBJECTS };
+  const older = log.changes.slice(log.changes.indexOf(change) + 1);
+  const isMereRepair = change.objects?.length === 0 && older.slice(0, 1).some(isRejected);
+  if (isMereRepair) return { state: "unchanged", ...NO_OBJECTS };
+  const running = listRunning(history);
+  const later = running.slice(0, Math.max(0, running.indexOf(change)));
+  const remains = findRemains(change, later, older.find(isOwnChange));
+  const having = records.filter((each) => listChangesIn(log, each).includes(change));
+  const facts = { ...history, change, having, remains, isRunning: running.includes(change) };
+  return {
+    ...describeArrival(facts),
+    objectCount: remains.objects.length + (change.more ?? 0),
+    successor: findSuccessor(facts),
+    ...(findFailure(facts) ?? (facts.isRunning ? judgeRunning(facts) : judgeAbsent(facts))),
   };
-  // Its own rollout may be one of those that are no longer stored.
-  if (first.commit !== commit && first.number > 1 && previous === undefined) {
-    return { state: "replaced", successor };
-  }
-  if (includes(last.commit) && (last.commit === first.commit || isSameContent(last, first))) {
-    return describeKept(facts, first, last);
-  }
-  if (first.outcome === "failed") {
-    return { state: "failed", cause: first.cause, rollout: first, successor };
-  }
-  return successor.isRollback
-    ? { state: "rolled-back", cause: last.reason, rollout: first, successor }
-    : { state: "replaced", rollout: first, successor };
 }
 
-/** The newest rollout that a commit or a rollback caused in the stack itself. */
-function findLastChange({ records, stack }: CommitFacts, first: RolloutRecord): RolloutRecord {
-  const later = records.filter(({ number }) => number > first.number);
-  const last = later.find((record, index) => {
-    const isForChildren = stack.status.children && isSameContent(record, later[index + 1] ?? first);
-    return record.trigger === "rollback" || (record.trigger !== "inputs" && !isForChildren);
+function describeArrival(facts: Facts): Pick<CommitProgress, "companions" | "objects" | "rollout"> {
+  const { change, having, log, records, remains } = facts;
+  const first = having.findLast(({ trigger }) => trigger !== "rollback");
+  const earlier = records.filter(({ number }) => number < (first?.number ?? 0));
+  // After a gap in the history, the rollout that brought it may be one of those that are gone.
+  if (first?.number !== (earlier[0]?.number ?? 0) + 1) {
+    return { objects: remains.objects, companions: [] };
+  }
+  const known = new Set(earlier.flatMap((each) => listChangesIn(log, each)));
+  const others = listChangesIn(log, first).filter(
+    (each) => each.commit !== change.commit && isOwnChange(each) && !known.has(each),
+  );
+  const objects = remains.objects.map((object) => {
+    const isAlone = !others.some((each) => mayChange(each, object.id));
+    return { ...object, version: first.versions.find(({ id }) => isAlone && id === object.id) };
   });
-  return last ?? first;
+  const companions = others.flatMap(({ commit, isInput }) => (isInput ? [] : commit));
+  return { objects, companions: [...new Set(companions)], rollout: timesOf(first) };
 }
 
-/** The stack still has, or has again, what the commit's first rollout brought. */
-function describeKept(
-  { isOvertaken, records: [newest], stack }: CommitFacts,
-  first: RolloutRecord,
-  last: RolloutRecord,
-): CommitProgress {
-  const current = last.outcome === "superseded" ? (newest ?? last) : last;
-  const progress = describeCurrent(current, current === newest, stack);
-  const rollout = { ...current, commit: first.commit, versions: first.versions };
-  return isOvertaken && progress.state === "live"
-    ? { state: "replaced", rollout, successor: { commit: first.commit, isRollback: false } }
-    : { ...progress, rollout };
+function timesOf({ end, start, trigger }: RolloutRecord): CommitProgress["rollout"] {
+  return { start, trigger, ...(end && { end }) };
 }
 
-function isSameContent(a: RolloutRecord, b: RolloutRecord): boolean {
-  return a.content !== undefined && a.content === b.content && a.declarations === b.declarations;
-}
-
-function describeCurrent(
-  record: RolloutRecord,
-  isNewest: boolean,
-  stack: CommitFacts["stack"],
-): CommitProgress {
-  const { status } = stack;
-  const checks = isNewest ? status.checks : undefined;
-  switch (record.outcome) {
-    case "succeeded":
-    case "superseded":
-      return { state: "live", checks };
-    case "failed": {
-      const deadlines = isNewest ? deadlineOf("failure", status.onFailure?.actsAt) : [];
-      return { state: "failed", cause: record.cause, checks, deadlines };
-    }
-    case "in-progress": {
-      const deadlines = [
-        ...deadlineOf("stable", findStableTime(record)),
-        ...deadlineOf("failure", status.onFailure?.actsAt),
-      ];
-      return { state: stateInProgress(stack), cause: explainStack(stack), checks, deadlines };
-    }
+function findSuccessor({ having, isRunning, records, remains }: Facts): Successor | undefined {
+  const [newest] = records;
+  if (!isRunning && having.length > 0 && newest?.trigger === "rollback") {
+    return { kind: "rollback", commit: changeOf(newest).commit };
   }
+  const { successor } = remains;
+  return successor && { kind: successor.isInput ? "input" : "commit", commit: successor.commit };
 }
 
-function stateInProgress({ mode, status }: CommitFacts["stack"]): CommitStage {
-  if (status.suspended !== undefined) return "waiting";
-  if (assess(status, mode).reasons.includes("ObjectRejected")) return "failed";
-  const open = withoutReady(status.objects);
-  const isHeld = open.some(({ blockers }) => blockers.length > 0);
-  const isMoving = open.some(({ phase }) => phase === "ApplyingChanges" || phase === "Stalled");
-  return isHeld && !isMoving ? "waiting" : "rolling-out";
+/** A commit stays failed, unless all of it has run well since. */
+function findFailure(facts: Facts): Verdict | undefined {
+  const { change, having, isRunning, records, remains, stack } = facts;
+  const failed = having.find((each) => listBlamed(each).some((it) => isMadeBy(change, it)));
+  if (failed === undefined) return undefined;
+  const hasRunWell = having.slice(0, having.indexOf(failed)).some(isGoodRollout);
+  if (hasRunWell && isRunning && remains.state === "live") return undefined;
+  const { checks, onFailure } = stack.status;
+  const current = { isFailing: true, checks, deadlines: deadlineOf("failure", onFailure?.actsAt) };
+  return {
+    state: "failed",
+    cause: failed.cause,
+    rollout: timesOf(failed),
+    suspects: listBlamed(failed).filter((each) => !isMadeBy(change, each)),
+    ...(failed === records[0] && current),
+  };
+}
+
+function listBlamed(record: RolloutRecord): readonly string[] {
+  const { blamed, outcome, trigger } = record;
+  if (outcome !== "failed" || trigger === "rollback") return [];
+  return (blamed ?? (trigger === "inputs" ? [] : listCommitsOf(record))).map((it) => it.commit);
+}
+
+function judgeAbsent({ having, records, stack }: Facts): Verdict {
+  if (having.length > 0 && records[0]?.trigger === "rollback") {
+    return { state: "rolled-back", cause: records[0].reason };
+  }
+  return describeHold(stack);
+}
+
+/** The state of a commit that the stack has not begun to apply. */
+export function describeHold(stack: StackHistory["stack"]): Verdict {
+  const { status } = stack;
+  if (status.window !== undefined) {
+    const deadlines = deadlineOf("window", status.window.opensAt);
+    return { state: "waiting", cause: explainWindow(status.window, status), deadlines };
+  }
+  return { state: "waiting", cause: status.inSync ? undefined : explainStack(stack) };
+}
+
+function judgeRunning(facts: Facts): Verdict {
+  const { having, records, remains, stack } = facts;
+  const { checks, objects, onFailure, orphans } = stack.status;
+  const { state } = remains;
+  const [newest] = records;
+  if (state === "replaced" || state === "reverted" || newest === undefined) return { state };
+  const isNewest = having.length === 1 && having[0] === newest;
+  if (having.some(isGoodRollout)) return { state, ...(isNewest && { checks }) };
+  const unsettled = withoutReady(objects).filter(isOpen);
+  if (isNewest && newest.outcome === "in-progress") {
+    const deadlines = [
+      ...deadlineOf("stable", findStableTime(newest)),
+      ...deadlineOf("failure", onFailure?.actsAt),
+    ];
+    const isHeld = unsettled.some(({ blockers }) => blockers.length > 0);
+    return { ...describeUnfinished(stack, isHeld && !unsettled.some(isMoving)), checks, deadlines };
+  }
+  // Its rollout has failed for another commit, or was superseded, so only its own objects count.
+  const own = unsettled.filter(({ id }) => concerns(facts, id));
+  const isDone = own.length === 0 && !orphans.some(({ id }) => concerns(facts, id));
+  return isDone ? { state } : describeUnfinished(stack, !own.some(isMoving));
+}
+
+function describeUnfinished(stack: StackHistory["stack"], isHeld: boolean): Verdict {
+  const isWaiting = isHeld || stack.status.suspended !== undefined;
+  return { state: isWaiting ? "waiting" : "rolling-out", cause: explainStack(stack) };
+}
+
+function isMoving({ phase }: ObjectStatus): boolean {
+  return phase === "ApplyingChanges" || phase === "Stalled";
+}
+
+function isOpen(object: ObjectStatus): boolean {
+  return !isSettled(object) || hasSkippedChange(object);
+}
+
+/** Whether the object is as the change left it, or may be. */
+function concerns({ change, remains }: Facts, id: string): boolean {
+  const listed = remains.objects.find((each) => each.id === id);
+  return listed ? listed.fate === "kept" : remains.state === "live" && mayChange(change, id);
 }
 
 /** When the last workload will have been up for `stableFor`. Unknown while one is not up. */
@@ -171,34 +221,11 @@ function findStableTime({ watch }: RolloutRecord): string | undefined {
   return Number.isNaN(end.getTime()) ? undefined : end.toISOString();
 }
 
-function describeUnrecorded({ includes, isCancelled, stack }: CommitFacts): CommitProgress {
-  const { mode, status } = stack;
-  const [problem] = status.problems;
-  const cause = explainStack(stack);
-  if (!includes(status.revision)) {
-    if (problem !== undefined && isTipRejected(status) && includes(status.tip)) {
-      return { state: "rejected", cause: describeValidationError(problem) };
-    }
-    if (isCancelled) return { state: "unchanged" };
-    if (status.window === undefined) {
-      return { state: "waiting", cause: status.inSync ? undefined : cause };
-    }
-    const deadlines = deadlineOf("window", status.window.opensAt);
-    return { state: "waiting", cause: explainWindow(status.window, status), deadlines };
-  }
-  const { commitStatus, group } = assess(status, mode);
-  if (status.inSync) return { state: "unchanged" };
-  if (group === "observed" || status.suspended !== undefined) return { state: "waiting", cause };
-  const states = { failure: "failed", pending: "waiting", success: "unchanged" } as const;
-  const state = states[commitStatus];
-  return state === "unchanged" ? { state } : { state, cause };
-}
-
 function deadlineOf(kind: Deadline["kind"], at: string | undefined): Deadline[] {
   return at === undefined || at === "" ? [] : [{ kind, at }];
 }
 
-function explainStack(stack: CommitFacts["stack"]): string {
+function explainStack(stack: StackHistory["stack"]): string {
   const { cause, group, state } = describeStack(stack);
   return group === "approval" ? state : cause || state;
 }

@@ -1,100 +1,73 @@
+import type { LoggedChange } from "../../changes/log.ts";
 import { compareText } from "../../model/base/text.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { FollowingStack } from "./stack.ts";
-import { type StackCommits, type TracedStack, traceCommit } from "./trace.ts";
+import type { CommitSummary } from "../documents/stack-change.ts";
+import { type Histories, type TracedStack, traceCommit } from "./trace.ts";
 
-/** How many matching commits are traced, newest first. Each costs a comparison of two trees. */
+/** How many matching commits are traced, newest first. */
 const TRACED_MAX = 50;
-const ARRIVALS_MAX = 10;
 
 export interface FoundCommit {
   readonly commit: string;
-  readonly subject: string;
+  /** Absent if it may be another team's. */
+  readonly subject: string | undefined;
   /** RFC 3339, or empty. */
   readonly at: string;
   readonly stacks: readonly Pick<TracedStack, "name" | "promotion" | "state">[];
 }
 
-/**
- * The commits that match every word: by the start of the id, the subject,
- * or an image that their rollout set.
- */
-export async function findCommits(
-  histories: readonly StackCommits[],
+/** The commits that match every word: by the start of the id, the subject, the author, or an image that they set. */
+export function findCommits(
+  histories: Histories,
   words: readonly string[],
-): Promise<readonly FoundCommit[]> {
+): readonly FoundCommit[] {
   const newest = [...listMatches(histories, words)]
-    .toSorted(([, a], [, b]) => compareText(b.at, a.at))
+    .toSorted(([, a], [, b]) => compareText(b, a))
     .slice(0, TRACED_MAX);
-  const found: FoundCommit[] = [];
-  for (const [commit, { at, stack }] of newest) {
-    const trace = await traceCommit(histories, commit);
-    if (trace.kind !== "found") continue;
-    const { details } = trace;
-    // A match of a subject that the visitor may not read would reveal its words.
-    if (details === undefined && !words.every((word) => commit.startsWith(word))) continue;
-    if (stack !== undefined && trace.stacks.every(({ name }) => name !== stack)) continue;
+  return newest.flatMap(([commit, at]) => {
+    const trace = traceCommit(histories, commit);
+    if (trace.kind !== "found") return [];
     const stacks = trace.stacks.map(({ name, promotion, state }) => ({ name, promotion, state }));
-    found.push({ commit, subject: details?.subject ?? "changes none of your stacks", at, stacks });
-  }
-  return found;
+    return { commit, subject: trace.details?.subject, at, stacks };
+  });
 }
 
-/** With `stack`, a commit only counts if it changes that stack. */
-type Matches = Map<string, { readonly at: string; readonly stack?: string }>;
-
-function listMatches(histories: readonly StackCommits[], words: readonly string[]): Matches {
-  const matches: Matches = new Map();
-  function isMatch(commit: string, text: string): boolean {
-    const lowerText = text.toLowerCase();
+/** The time of each match, by commit. */
+function listMatches(
+  { showsAllCommits, stacks }: Histories,
+  words: readonly string[],
+): ReadonlyMap<string, string> {
+  function isMatch({ author, commit, subject }: CommitSummary, images = ""): boolean {
+    const text = `${subject} ${author}`.toLowerCase();
+    // The log has an image without its registry and path. A short word would match most ids and tags.
     return words.every(
-      (word) => (word.length >= 4 && commit.startsWith(word)) || lowerText.includes(word),
+      (word) =>
+        text.includes(word) ||
+        (word.length >= 4 && commit.startsWith(word)) ||
+        (word.length >= 3 && images.includes(word.replace(/.*\/(?=.)/, ""))),
     );
   }
-  for (const { recent, records, stack } of histories) {
-    for (const [index, record] of records.entries()) {
-      const { commit, start: at, subject, trigger } = record;
-      if (trigger === "rollback") continue;
-      if (isMatch(commit, subject)) matches.set(commit, { at });
-      else if (isMatch(commit, listImages(record, stack).join(" "))) {
-        const arrivals = listArrivals(recent, commit, records[index + 1]?.commit);
-        for (const each of arrivals.filter((id) => !matches.has(id))) {
-          matches.set(each, { at, stack: stack.status.name });
-        }
+  const matches = new Map<string, string>();
+  for (const { log, recent } of stacks) {
+    for (const change of log.changes.filter((it) => !it.isInput && it.only !== "children")) {
+      for (const each of [change, ...(change.others ?? [])]) {
+        const at = recent?.get(each.commit)?.at ?? change.seenAt;
+        if (isMatch(each, describeImages(change))) matches.set(each.commit, at);
       }
     }
   }
-  for (const recent of new Set(histories.map((each) => each.recent))) {
-    for (const { at, id, subject } of recent?.commits.values() ?? []) {
-      if (isMatch(id, subject)) matches.set(id, { at });
+  for (const recent of new Set(stacks.map((each) => each.recent))) {
+    for (const each of recent?.values() ?? []) {
+      // A match of a subject that the visitor may not read would reveal its words.
+      const readable = showsAllCommits ? each : { ...each, subject: "", author: "" };
+      if (isMatch(readable)) matches.set(each.commit, each.at);
     }
   }
   return matches;
 }
 
-/** The tip of a rollout, and the nearest commits that were fetched together with it. */
-function listArrivals(
-  recent: StackCommits["recent"],
-  tip: string,
-  previous: string | undefined,
-): readonly string[] {
-  const commits = [tip];
-  for (const each of commits) {
-    const [parent] = recent?.commits.get(each)?.parents ?? [];
-    const isNew = parent !== undefined && previous !== undefined && parent !== previous;
-    if (isNew && commits.length < ARRIVALS_MAX) commits.push(parent);
-  }
-  return commits;
-}
-
-/** A record has only versions, so the names are those of the object's present images. */
-function listImages({ versions }: RolloutRecord, { images }: FollowingStack): readonly string[] {
-  return versions.flatMap(({ after, id }) => {
-    const names = (images?.().get(id) ?? []).map((each) =>
-      each.replace(/(?::[^:/@]*)?(?:@.*)?$/, ""),
-    );
-    return after === null
-      ? []
-      : [after, ...names.flatMap((name) => [`${name}:${after}`, `${name}:v${after}`])];
-  });
+function describeImages({ objects = [] }: LoggedChange): string {
+  return objects
+    .flatMap(({ images = [] }) => images)
+    .join(" ")
+    .toLowerCase();
 }

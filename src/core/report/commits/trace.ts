@@ -1,26 +1,25 @@
+import { isMadeBy, type LoggedChange, listChangesUpTo, STACK_PREFIX } from "../../changes/log.ts";
+import { readChangeLog } from "../../changes/stored-log.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { EARLIER_COMMITS_MAX } from "../documents/stack-change.ts";
+import type { StackHistory } from "./position.ts";
 import {
   COMMIT_STAGES,
-  type CommitFacts,
   type CommitProgress,
-  findFirstRollout,
+  describeHold,
   findProgress,
+  NO_OBJECTS,
 } from "./progress.ts";
 import { type CommitPromotion, findCommitPromotion } from "./promotion.ts";
-import {
-  type KnownCommit,
-  listIncluding,
-  type RecentCommits,
-  type StackFiles,
-} from "./repository.ts";
-import type { FollowingStack } from "./stack.ts";
+import type { FollowingStack, KnownCommit, RecentCommits } from "./stack.ts";
 
 export interface TracedStack extends CommitProgress {
   readonly name: string;
   readonly promotion: CommitPromotion | undefined;
+  /** Set if the state is that of a merge, or of several commits that were examined as one. It is their newest. */
+  readonly partOf: string | undefined;
 }
 
 /** Where a commit is, among the given stacks. */
@@ -32,22 +31,29 @@ export type CommitTrace =
       readonly commit: string;
       /** A stack that follows its repository. */
       readonly seenBy: string;
-      /** Absent unless it changes one of the stacks, because it may be another team's. */
+      /** Absent if it may be another team's. */
       readonly details: Pick<KnownCommit, "at" | "author" | "subject"> | undefined;
       /** Those that it changes, the most urgent first. */
       readonly stacks: readonly TracedStack[];
-      /** The files that it changed are unknown, so only the rollouts tell which stacks it changed. */
-      readonly isPartial: boolean;
+      /** Those whose log does not reach back to it. */
+      readonly unrecorded: readonly string[];
     };
 
-export interface StackCommits {
+export interface StackCommits extends StackHistory {
   readonly stack: FollowingStack;
-  readonly records: readonly RolloutRecord[];
   readonly recent: RecentCommits | undefined;
 }
 
-function recordsOf({ rollouts }: FollowingStack): readonly RolloutRecord[] {
-  return parseRollouts(rollouts).filter(({ childrenOnly, observed }) => !childrenOnly && !observed);
+/** The stacks of one visitor. */
+export interface Histories {
+  readonly stacks: readonly StackCommits[];
+  /** Whether the visitor may also read the commits that changed none of them. */
+  readonly showsAllCommits: boolean;
+}
+
+function parseHistory({ changes, rollouts, status }: FollowingStack): Omit<StackHistory, "stack"> {
+  const records = parseRollouts(rollouts).filter((each) => !each.childrenOnly && !each.observed);
+  return { records, log: readChangeLog(changes, records, status) ?? { through: "", changes: [] } };
 }
 
 export async function readHistories(
@@ -57,175 +63,138 @@ export async function readHistories(
   return Promise.all(
     stacks.map(async (stack) => ({
       stack,
-      records: memos.call(recordsOf, stack),
-      recent: await stack.repository?.().readRecent(),
+      ...memos.call(parseHistory, stack),
+      recent: await stack.readRecent?.(),
     })),
   );
 }
 
 /** @param prefix A commit's id, or its start. */
-export async function traceCommit(
-  histories: readonly StackCommits[],
-  prefix: string,
-): Promise<CommitTrace> {
-  const repositories = [...new Set(histories.map(({ recent }) => recent))];
-  const known = [
-    ...repositories.flatMap((recent) => [...(recent?.commits.keys() ?? [])]),
-    ...histories.flatMap(listNamedCommits),
-  ];
-  const commits = [...new Set(known.filter((each) => each.startsWith(prefix)))];
+export function traceCommit(histories: Histories, prefix: string): CommitTrace {
+  const repositories = [...new Set(histories.stacks.map(({ recent }) => recent))];
+  const named = new Map(histories.stacks.map((each) => [each, listNamedCommits(each)]));
+  const known = [...repositories.map((each) => [...(each?.keys() ?? [])]), ...named.values()];
+  const commits = [...new Set(known.flat().filter((each) => each.startsWith(prefix)))];
   if (commits.length > 1) return { kind: "ambiguous", commits };
   const [commit = ""] = commits;
-  const followers = histories.filter(
-    (each) => each.recent?.commits.has(commit) === true || listNamedCommits(each).includes(commit),
-  );
+  const including = new Map(repositories.map((each) => [each, listIncluding(each, commit)]));
+  const followers = histories.stacks
+    .filter((each) => each.recent?.has(commit) === true || named.get(each)?.includes(commit))
+    .map((history) => {
+      const place = { ...history, commit, including: including.get(history.recent) ?? new Set() };
+      const own = history.log.changes.filter(({ only }) => only !== "children");
+      return { ...place, change: findChange(own, place) };
+    });
   const [first] = followers;
   if (first === undefined) return { kind: "unknown" };
-  const stacks: TracedStack[] = [];
-  const including = new Map(
-    repositories.map((each) => [each, each && listIncluding(each, commit)]),
+  const stacks = followers.flatMap((each) =>
+    each.change ? traceChange(each.change, each) : traceAwaited(each),
   );
-  for (const each of followers) {
-    const includes = openAncestry(each, commit, including.get(each.recent));
-    stacks.push(...(await traceInStack(each, commit, includes)));
-  }
-  const inGit = followers.find(({ recent }) => recent?.commits.has(commit))?.recent;
-  const record = followers.flatMap(({ records }) => records).find((each) => each.commit === commit);
-  const described = inGit?.commits.get(commit) ?? (record && { ...record, at: "" });
+  const inGit = repositories.find((each) => each?.has(commit))?.get(commit);
+  const own = followers.flatMap(({ change }) => (change ? [change, ...(change.others ?? [])] : []));
+  const logged = own.find((each) => each.commit === commit);
+  const described = (histories.showsAllCommits ? inGit : undefined) ?? logged;
   return {
     kind: "found",
     commit,
     seenBy: first.stack.status.name,
-    details:
-      stacks.length > 0 && described
-        ? { subject: described.subject, author: described.author, at: described.at }
-        : undefined,
+    details: described && {
+      subject: described.subject,
+      author: described.author,
+      at: inGit?.at ?? "",
+    },
     stacks: stacks.toSorted(
       (a, b) =>
         COMMIT_STAGES.indexOf(a.state) - COMMIT_STAGES.indexOf(b.state) ||
         compareText(a.name, b.name),
     ),
-    isPartial: (await readOwnChanges(inGit, commit)) === undefined,
+    unrecorded: followers
+      .filter((each) => each.change === undefined && isBeforeLog(each))
+      .map(({ stack }) => stack.status.name),
   };
 }
 
-function listNamedCommits({ records, stack: { status } }: StackCommits): readonly string[] {
-  const commits = [status.revision, status.tip, ...records.map(({ commit }) => commit)];
-  return commits.filter((each) => each !== "");
+function listNamedCommits({ log, records, stack: { status } }: StackCommits): readonly string[] {
+  const named = [...log.changes, ...log.changes.flatMap(({ others = [] }) => others), ...records];
+  return [status.revision, status.tip, ...named.map(({ commit }) => commit)].filter(Boolean);
 }
 
-async function readOwnChanges(
-  recent: RecentCommits | undefined,
-  commit: string,
-): ReturnType<RecentCommits["compare"]> {
-  const known = recent?.commits.get(commit);
-  return known && recent?.compare(known.parents[0], commit);
+/** The commit and those that descend from it. */
+function listIncluding(recent: RecentCommits | undefined, commit: string): ReadonlySet<string> {
+  const children = new Map<string, string[]>();
+  for (const each of recent?.values() ?? []) {
+    for (const parent of each.parents) children.getOrInsert(parent, []).push(each.commit);
+  }
+  const found = new Set([commit]);
+  // The loop also visits the commits that it adds.
+  for (const id of found) for (const child of children.get(id) ?? []) found.add(child);
+  return found;
 }
 
-async function traceInStack(
-  history: StackCommits,
-  commit: string,
-  includes: CommitFacts["includes"],
-): Promise<TracedStack[]> {
-  const { recent, records, stack } = history;
-  const { status } = stack;
-  const base = { commit, stack, records, includes };
-  const { declaration, files } = partsOf(stack);
-  const changes = await readOwnChanges(recent, commit);
-  const isTouched = changes?.touch(files) === true;
-  const isChanged =
-    isTouched ||
-    (changes === undefined
-      ? isRecordedAt(base)
-      : await explainsRollout(base, changes.touch(declaration), async (before, after) =>
-          differ(recent, [before, after], [files, declaration]),
-        ));
-  if (!isChanged) return [];
-  const arrival = findFirstRollout(base)?.first.commit ?? commit;
-  const [tip = ""] = recent?.commits.keys() ?? [];
-  const isLeftBehind = isTouched && status.inSync && !includes(status.revision);
-  const progress = findProgress({
-    ...base,
-    isOvertaken: (await differ(recent, [commit, arrival], [files])) === true,
-    isCancelled: isLeftBehind && (await differ(recent, [status.revision, tip], [files])) === false,
-  });
-  const promotion = stack.promotion && findCommitPromotion(commit, stack.promotion, includes);
-  return [{ name: status.name, ...progress, promotion }];
+/** A commit in one stack. */
+interface Place extends StackCommits {
+  readonly commit: string;
+  /** The commit and its descendants, as far as Git's history is known. */
+  readonly including: ReadonlySet<string>;
 }
 
-function partsOf(stack: FollowingStack): Record<"declaration" | "files", StackFiles> {
-  const { declaredIn, files = { paths: [], except: [] } } = stack.repository?.() ?? {};
-  return {
-    files,
-    declaration: { paths: declaredIn === undefined ? [] : [declaredIn], except: [] },
-  };
+/** The commit's own change, or that of the merge or range that has it. */
+function findChange(
+  all: readonly LoggedChange[],
+  { commit, including, recent }: Place,
+): LoggedChange | undefined {
+  const changes = all.filter(({ isInput }) => isInput !== true);
+  function isPartOf({ after, commit: newest, others = [] }: LoggedChange, index: number): boolean {
+    const parents = recent?.get(newest)?.parents ?? [];
+    const listsAll = others.length > 0 && others.length < EARLIER_COMMITS_MAX;
+    // A merge may have the stack's last tip as its second parent.
+    const parent = parents.find((each) => each === changes[index + 1]?.through) ?? parents[0];
+    const base = (listsAll ? undefined : after) ?? parent;
+    return base !== undefined && including.has(newest) && !including.has(base);
+  }
+  return changes.find((each) => isMadeBy(each, commit)) ?? changes.findLast(isPartOf);
 }
 
-/** Git decides for the commits that it has. Any other includes the commit if the rollout before it did. */
-function openAncestry(
-  { recent, records, stack }: StackCommits,
-  commit: string,
-  inGit: ReadonlySet<string> | undefined,
-): CommitFacts["includes"] {
-  const others = new Set([commit]);
+function traceChange(change: LoggedChange, place: Place): TracedStack {
+  const { commit, including, log, recent, stack } = place;
   function includes(other: string): boolean {
-    return others.has(other) || inGit?.has(other) === true;
+    if (recent?.has(commit) === true && recent.has(other)) return including.has(other);
+    return listChangesUpTo(log, other).includes(change);
   }
-  const isOnBranch = recent?.commits.has(commit) === true;
-  let wasIncluded = false;
-  for (const { commit: next, trigger } of [
-    ...records.toReversed(),
-    { commit: stack.status.revision, trigger: stack.status.rollback ? "rollback" : "commit" },
-  ]) {
-    const isUndecided = !isOnBranch || !recent.commits.has(next);
-    if (wasIncluded && isUndecided && trigger !== "rollback") others.add(next);
-    wasIncluded = includes(next);
-  }
-  return includes;
+  const isAlone = change.commit === commit && (change.after ?? change.others) === undefined;
+  return {
+    name: stack.status.name,
+    ...findProgress(change, place),
+    promotion: stack.promotion && findCommitPromotion(commit, stack.promotion, includes),
+    partOf: isAlone ? undefined : change.commit,
+  };
 }
 
-/** Whether two commits differ in any of the parts. `undefined` if that is unknown. */
-async function differ(
-  recent: RecentCommits | undefined,
-  [before, after]: readonly [string, string],
-  parts: readonly StackFiles[],
-): Promise<boolean | undefined> {
-  if (before === after) return false;
-  if (recent?.commits.has(before) !== true || !recent.commits.has(after)) return undefined;
-  const changes = await recent.compare(before, after);
-  return changes && parts.some((each) => changes.touch(each));
+/** A parent keeps a commit from its children while it is held itself, so only its own log has it. */
+function traceAwaited(place: Place): TracedStack | readonly [] {
+  const { commit, including, log, recent, stack } = place;
+  const { inSync, name, revision, window } = stack.status;
+  if (inSync || recent?.has(commit) !== true) return [];
+  if (including.has(revision) || including.has(log.through)) return [];
+  // A change of a parent's own objects does not say which children it touches too.
+  const changes = (stack.listAncestorChanges?.() ?? []).filter(
+    ({ objects = [] }) =>
+      window !== undefined || objects.some(({ id }) => id === STACK_PREFIX + name),
+  );
+  if (findChange(changes, place) === undefined) return [];
+  return { name, ...NO_OBJECTS, ...describeHold(stack), promotion: undefined, partOf: undefined };
 }
 
-type Evidence = Pick<CommitFacts, "commit" | "includes" | "records" | "stack">;
-
-/** The tip at which the stack last noticed a change of its own, even one that it has not applied. */
-function findNotedCommit({ stack: { status } }: Evidence): string | undefined {
-  return (status.children === undefined ? status.lastChange : status.lastOwnChange)?.commit;
-}
-
-/** All that is known without Git. */
-function isRecordedAt(facts: Evidence): boolean {
-  const { commit, stack } = facts;
-  const { parent, revision, tip } = stack.status;
-  const isHeld = parent === undefined && tip === commit && revision !== commit;
-  return isHeld || [findFirstRollout(facts)?.first.commit, findNotedCommit(facts)].includes(commit);
-}
-
-/**
- * For a commit that changes none of the stack's files. A rollout is recorded under the tip that was
- * fetched, so it counts for the commit only if no other commit of that fetch explains it.
- */
-async function explainsRollout(
-  facts: Evidence,
-  isDeclarationChanged: boolean,
-  isExplained: (before: string, after: string) => Promise<boolean | undefined>,
-): Promise<boolean> {
-  const { commit, includes, stack } = facts;
-  const { first, previous } = findFirstRollout(facts) ?? {};
-  const arrival = first?.commit ?? findNotedCommit(facts);
-  if (arrival === undefined || !includes(arrival)) return false;
-  if (isDeclarationChanged) return (await isExplained(commit, arrival)) === false;
-  const before = first === undefined ? stack.status.revision : previous?.commit;
-  if (arrival !== commit || before === undefined || before === commit) return false;
-  return (await isExplained(before, commit)) === false;
+/** A child's log that begins with its creation lacks nothing. */
+function isBeforeLog({ commit, including, log, recent, records, stack }: Place): boolean {
+  const oldest = log.changes.at(-1);
+  if (oldest === undefined) return true;
+  const isCreation =
+    oldest.objects?.every(({ before }) => before === undefined) === true &&
+    records.some(
+      (each) => each.number === 1 && [oldest.commit, oldest.arrival].includes(each.commit),
+    );
+  if (isCreation || commit === oldest.commit) return false;
+  if (recent?.has(commit) === true) return including.has(oldest.commit);
+  return commit !== stack.status.tip && listChangesUpTo(log, commit).length === 0;
 }

@@ -10,7 +10,7 @@ import {
 import type { RolloutChanges, RolloutProgress } from "./observation.ts";
 
 /** The maximum number of versions, and of held objects, in one record. */
-const LISTED_MAX = 20;
+export const LISTED_MAX = 20;
 
 const LENGTHS_MAX = { subject: 200, author: 100, cause: 600, version: 80 };
 

@@ -4,6 +4,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { PageStack } from "../../../../src/core/report/page-document.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
@@ -61,6 +62,10 @@ export class AgentWorld {
     return this.#agents.at(-1)?.statuses() ?? [];
   }
 
+  get pages(): readonly PageStack[] {
+    return this.#agents.at(-1)?.pages() ?? [];
+  }
+
   get status(): StackStatus | undefined {
     return this.statuses[0];
   }
@@ -87,10 +92,11 @@ export class AgentWorld {
     return this.#delays.int(START_MS_MAX);
   }
 
-  push(files: Readonly<Record<string, string>>, trailer?: string): void {
+  /** @returns the commit, once an agent runs. */
+  push(files: Readonly<Record<string, string>>, trailer?: string): string | undefined {
     const message = `change ${this.#commits.length}${trailer ? `\n\n${trailer}` : ""}`;
     this.#commits.push([files, message]);
-    this.#agents.at(-1)?.source.commit(files, message);
+    return this.#agents.at(-1)?.source.commit(files, message);
   }
 
   store(key: ObjectKey, object: JsonObject | undefined): void {

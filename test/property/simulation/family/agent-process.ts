@@ -9,6 +9,7 @@ import { KnownCredentials } from "../../../../src/core/model/masking/known-crede
 import { OutputMask } from "../../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { PageStack } from "../../../../src/core/report/page-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../../src/ports/lease-port.ts";
@@ -60,6 +61,8 @@ function parseParentConfig(settings: JsonObject): AgentConfig {
 export interface AgentProcess {
   /** The statuses on the page. */
   statuses(): readonly StackStatus[];
+  /** The stacks as the page has them. */
+  pages(): readonly PageStack[];
   /** The names of the stacks, including those that are still starting. */
   names(): readonly string[];
   /** Fetches Git, as the schedule does. */
@@ -132,6 +135,7 @@ export function startProcess(options: ProcessOptions): AgentProcess {
   return {
     exited,
     statuses: () => manager.view.read().stacks.map(({ status }) => status),
+    pages: () => manager.view.read().stacks,
     names: () => manager.stacks.map(({ name }) => name),
     poll() {
       for (const callback of schedules) callback();

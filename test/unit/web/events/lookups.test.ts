@@ -6,6 +6,8 @@ import { PageLookups } from "../../../../src/web/events/lookups.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { parseRoute } from "../../../../src/web/views/route.ts";
 import { release, runSeconds, runWaveAgent } from "../../../support/agent/wave.ts";
+import { workload } from "../../../support/agent/workload-parent.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { linkTargets, pageLines, renderPage } from "../../../support/web/page-text.ts";
 
 const PROMOTING = {
@@ -16,6 +18,7 @@ const PROMOTING = {
 /** The console of a promoting agent, for a user who may see one stack, or all. */
 async function openConsole(only?: string) {
   const agent = await runWaveAgent(PROMOTING);
+  agent.source.hasParents = true;
   await runSeconds(5, agent);
   const now = agent.clock.now.bind(agent.clock);
   const reviews = { isAllowed: async (_, { name }) => only === undefined || name === only };
@@ -92,4 +95,48 @@ test("the fleet shows all stacks to a user with a cluster-wide right, and says w
   agent.reportBranch.error = new SourceError("unreachable", "Git is down");
   await runSeconds(16, agent);
   expect((await open("/fleet")).text()).toContain("The reports cannot be read: Git is down");
+});
+
+test("the page of a commit counts and links all its objects", async () => {
+  const { agent, open } = await openConsole("web");
+  const names = Array.from({ length: 22 }, (_, index) => `app${index}`);
+  const text = names.map((name) => workload(name, "1.0.0")).join("\n---\n");
+  const commit = agent.commit({ "apps/web/many.yaml": text });
+  await runSeconds(3, agent);
+  const page = await open(`/commits/${commit}`);
+  expect(page.text()).toContain("22 objects");
+  expect(page.links().filter((each) => each.includes("/object?id="))).toHaveLength(22);
+  expect((await open("/stacks/web?tab=history")).text()).toContain("20 or more version changes");
+});
+
+test("the page tells a commit without a change from an invalid one, and from one that is older than the log", async () => {
+  const { agent, open } = await openConsole("web");
+  const readme = agent.commit({ "apps/web/README.md": "" });
+  await runSeconds(2, agent);
+  expect((await open(`/commits/${readme}`)).text()).toContain("No change");
+  const invalid = agent.commit({ "apps/web/typo.yaml": "kind: [" });
+  await runSeconds(2, agent);
+  agent.commit({ "apps/web/typo.yaml": null });
+  await runSeconds(2, agent);
+  expect((await open(`/commits/${invalid}`)).text()).toMatch(/web Rejected\nIt was not applied/);
+  // The state forgets all but its newest change.
+  await agent.uninstall();
+  const { changes, ...log } = JSON.parse(
+    agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web")).data.changes,
+  );
+  const kept = JSON.stringify({ ...log, changes: changes.slice(0, 1) });
+  await agent.editState("web", { changes: kept }, 0);
+  await agent.install({ prod: agent.prod });
+  const text = (await open(`/commits/${readme}`)).text();
+  expect(text).toContain("What it changed in web is not recorded");
+  expect(text).not.toMatch(/No change|changes none/);
+});
+
+test("the page of a parent's commit does not name a hidden child", async () => {
+  const { agent, open } = await openConsole("prod");
+  const commit = agent.commit(release("cart", "1.0.0"));
+  await runSeconds(3, agent);
+  const text = (await open(`/commits/${commit}`)).text();
+  expect(text).toContain("1 not listed");
+  expect(text).not.toContain("cart");
 });

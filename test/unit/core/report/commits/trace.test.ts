@@ -11,7 +11,7 @@ import { workload } from "../../../../support/agent/workload-parent.ts";
 async function historiesOf({ manager }, only?: string) {
   const { stacks } = manager.view.read();
   const visible = stacks.filter(({ status }) => status.name === (only ?? status.name));
-  return readHistories(visible, new Memos());
+  return { stacks: await readHistories(visible, new Memos()), showsAllCommits: only === undefined };
 }
 
 async function traceOf(agent, commit: string, only?: string) {
@@ -25,6 +25,7 @@ async function statesOf(agent, commit: string) {
 
 async function start(settings = {}) {
   const agent = await runWaveAgent(settings);
+  agent.source.hasParents = true;
   await runSeconds(3, agent);
   async function deploy(changes, seconds = 5): Promise<string> {
     const commit = agent.commit(changes);
@@ -75,14 +76,14 @@ test("a commit is unknown until it is fetched, then rolls out, is live, and is r
   expect(await statesOf(agent, commit)).toBe("web live");
   const later = await agent.deploy(release("web", "1.2.0"));
   expect((await traceOf(agent, commit)).stacks).toMatchObject([
-    { state: "replaced", successor: { commit: later, isRollback: false } },
+    { state: "replaced", successor: { commit: later, kind: "commit" } },
   ]);
 });
 
 test("a failed commit stays failed after its rollback and its fix", async () => {
   const agent = await start({ onFailure: { rollback: true, after: "5s" } });
   const bad = await agent.deploy(release("web", "1.1.9"), 40);
-  const rolledBack = { state: "failed", successor: { isRollback: true } };
+  const rolledBack = { state: "failed", successor: { kind: "rollback" } };
   expect((await traceOf(agent, bad)).stacks).toMatchObject([rolledBack]);
   const fix = await agent.deploy(release("web", "1.2.0"), 10);
   expect([await statesOf(agent, bad), await statesOf(agent, fix)]).toEqual([
@@ -118,7 +119,7 @@ test("a commit in a closed window waits until it opens", async () => {
   });
   await runSeconds(10, agent);
   const held = await agent.deploy(release("web", "1.1.0"));
-  await agent.deploy({ "docs/a.md": "" });
+  expect(await statesOf(agent, await agent.deploy({ "docs/a.md": "" }))).toBe("");
   const deadlines = [{ kind: "window", at: expect.stringContaining("T00:27:00") }];
   expect((await traceOf(agent, held)).stacks).toMatchObject([
     { name: "web", state: "waiting", deadlines },
@@ -160,8 +161,8 @@ test("a commit that leaves nothing to roll out does not wait", async () => {
   const undone = agent.commit(release("mail", "1.1.0"), false);
   await agent.deploy(release("mail", "1.0.0"));
   expect([await statesOf(agent, comment), await statesOf(agent, undone)]).toEqual([
-    "web unchanged",
-    "mail unchanged",
+    "",
+    "mail reverted",
   ]);
 });
 
@@ -183,7 +184,7 @@ test("a child follows the promotion of its parent", async () => {
   expect(stacks[0].promotion).toMatchObject({ kind: "promoted" });
 });
 
-test("without Git, the rollouts still tell where a commit is", async () => {
+test("without Git, the log still tells where a commit is", async () => {
   const agent = await start();
   const commits = [
     await agent.deploy(release("web", "1.1.0")),
@@ -191,7 +192,6 @@ test("without Git, the rollouts still tell where a commit is", async () => {
   ];
   agent.source.error = new SourceError("unreachable", "Git is down");
   expect(await traceOf(agent, commits[0])).toMatchObject({
-    isPartial: true,
     stacks: [{ name: "web", state: "replaced" }],
   });
   expect(await statesOf(agent, commits[1])).toBe("web live");
@@ -203,12 +203,121 @@ test("a team finds its commit by id, subject and image, and not the subject of a
   const mail = await agent.deploy(release("mail", "1.1.0"));
   await agent.deploy(release("web", "1.2.0"));
   const histories = await historiesOf(agent, "web");
-  async function search(query: string) {
-    return (await findCommits(histories, query.split(" "))).map(({ commit }) => commit);
+  function search(query: string) {
+    return findCommits(histories, query.split(" ")).map(({ commit }) => commit);
   }
   for (const query of [web.slice(0, 7), "change 1", "example/web:1.1.0"]) {
-    expect(await search(query)).toEqual([web]);
+    expect(search(query)).toEqual([web]);
   }
-  expect(await search("change 2")).toEqual([]);
+  expect(search("change 2")).toEqual([]);
   expect(await traceOf(agent, mail, "web")).toMatchObject({ details: undefined, stacks: [] });
+});
+
+function notes(text: string) {
+  const body = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "notes" }, data: { text } };
+  return { "apps/web/notes.yaml": JSON.stringify(body) };
+}
+
+/** A workload of the stack `web`. */
+function inWeb(name: string, tag: string, annotations = {}) {
+  return { [`apps/web/${name}.yaml`]: workload(name, tag, annotations) };
+}
+
+async function readStates(agent, ...commits: readonly string[]) {
+  return Promise.all(commits.map(async (each) => statesOf(agent, each)));
+}
+
+test("a README's commit changes nothing, even if a crashing image follows it", async () => {
+  const agent = await start();
+  const readme = await agent.deploy({ "apps/web/README.md": "a" });
+  const pushedWith = agent.commit({ "apps/web/README.md": "b" }, false);
+  const bad = await agent.deploy(release("web", "1.1.9"), 30);
+  expect(await readStates(agent, readme, pushedWith, bad)).toEqual(["", "", "web failed"]);
+  const found = findCommits(await historiesOf(agent), ["example/web:1.1.9"]);
+  expect(found.map(({ commit }) => commit)).toEqual([bad]);
+});
+
+test("a ConfigMap's commit is live, although a workload already crashes", async () => {
+  const agent = await start();
+  const bad = await agent.deploy(release("web", "1.1.9"), 30);
+  const config = await agent.deploy(notes("a"), 30);
+  expect(await readStates(agent, bad, config)).toEqual(["web failed", "web live"]);
+  await agent.deploy(release("web", "1.2.0"));
+  expect(await readStates(agent, bad, config)).toEqual(["web failed", "web live"]);
+});
+
+test("a revert takes back one commit, and an invalid one stays rejected, also on a standby", async () => {
+  const agent = await start();
+  const x = await agent.deploy({ ...inWeb("db", "1.0.0"), ...inWeb("api", "1.0.0") });
+  const y = await agent.deploy(release("web", "1.1.0"));
+  const revert = await agent.deploy(release("web", "1.0.0"));
+  const invalid = await agent.deploy({ "apps/web/typo.yaml": "kind: [" });
+  const repair = await agent.deploy({ "apps/web/typo.yaml": null });
+  const readme = await agent.deploy({ "docs/a.md": "" });
+  const commits = [x, y, revert, invalid, repair, readme];
+  const expected = ["web live", "web reverted", "web live", "web rejected", "web unchanged", ""];
+  expect(await readStates(agent, ...commits)).toEqual(expected);
+  expect(await readStates(await startStandby(agent), ...commits)).toEqual(expected);
+});
+
+test("a commit is partly replaced while one of its objects or images still runs", async () => {
+  const agent = await start();
+  const commit = await agent.deploy({ ...inWeb("db", "1.0.0"), ...inWeb("api", "1.0.0") });
+  await agent.deploy(inWeb("db", "1.1.0"));
+  expect(await statesOf(agent, commit)).toBe("web partly-replaced");
+  await agent.deploy(inWeb("api", "1.0.0", { owner: "ada" }));
+  expect(await statesOf(agent, commit)).toBe("web partly-replaced");
+  await agent.deploy(inWeb("api", "1.1.0"));
+  expect(await statesOf(agent, commit)).toBe("web replaced");
+});
+
+test("a commit that waits replaces nothing, and a rollback brings back an earlier one", async () => {
+  const agent = await start({ onFailure: { rollback: true, after: "5s" } });
+  const good = await agent.deploy(release("web", "1.1.0"));
+  const config = agent.commit(notes("a"), false);
+  const bad = await agent.deploy(release("web", "1.1.9"), 40);
+  const states = await readStates(agent, good, config, bad);
+  expect(states).toEqual(["web live", "web rolled-back", "web failed"]);
+  const mail = await agent.deploy(release("mail", "1.1.0"));
+  await agent.editState("mail", { suspendedSince: "1970-01-01T00:00:00Z" });
+  const held = await agent.deploy(release("mail", "1.2.0"));
+  expect(await readStates(agent, mail, held)).toEqual(["mail live", "mail waiting"]);
+});
+
+test("a fix rolls out together only with commits that changed its own stack", async () => {
+  const agent = await start();
+  await agent.deploy(release("web", "1.1.9"), 30);
+  const config = agent.commit(notes("a"), false);
+  const fix = agent.commit(release("web", "1.2.0"), false);
+  await agent.deploy(release("mail", "1.1.9"), 30);
+  expect((await traceOf(agent, fix)).stacks).toMatchObject([
+    { name: "web", state: "live", companions: [config] },
+  ]);
+});
+
+test("the commit of a merged branch has the state of its merge, and hides its subject from a team", async () => {
+  const agent = await start();
+  const merge = await agent.deploy(release("web", "1.1.0"));
+  const [web] = (await historiesOf(agent, "web")).stacks;
+  const side = {
+    commit: "5de",
+    subject: "Raise",
+    author: "",
+    at: "",
+    parents: [agent.firstCommit],
+  };
+  const recent = new Map(web.recent).set("5de", side);
+  recent.set(merge, { ...recent.get(merge), parents: [agent.firstCommit, "5de"] });
+  expect(
+    traceCommit({ stacks: [{ ...web, recent }], showsAllCommits: false }, "5de"),
+  ).toMatchObject({ details: undefined, stacks: [{ state: "live", partOf: merge }] });
+});
+
+test("a search by author finds only the commits of the visitor's stacks", async () => {
+  const agent = await start();
+  const web = await agent.deploy(release("web", "1.1.0"));
+  const mail = await agent.deploy(release("mail", "1.1.0"));
+  const found = findCommits(await historiesOf(agent, "web"), ["someone"]).map((it) => it.commit);
+  expect(found).toContain(web);
+  expect(found).not.toContain(mail);
 });

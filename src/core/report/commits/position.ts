@@ -1,0 +1,51 @@
+import { type ChangeLog, type LoggedChange, listChangesUpTo } from "../../changes/log.ts";
+import { changeOf } from "../documents/named-commit.ts";
+import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { assess } from "../verdict/assessment.ts";
+import { haveSameResult, isOwnChange } from "./remains.ts";
+import type { FollowingStack } from "./stack.ts";
+
+/** All that decides a commit's state in a stack. A standby has it too. */
+export interface StackHistory {
+  readonly stack: Pick<FollowingStack, "mode" | "status">;
+  readonly log: ChangeLog;
+  /** The stack's own, newest first. */
+  readonly records: readonly RolloutRecord[];
+}
+
+/** The changes that a rollout's revision has, newest first. */
+export function listChangesIn(log: ChangeLog, record: RolloutRecord): readonly LoggedChange[] {
+  for (const commit of [record.commit, changeOf(record).commit]) {
+    const changes = listChangesUpTo(log, commit);
+    if (changes.length > 0) return changes;
+  }
+  // The log keeps only the last few commits for children, so a parent's rollout may name none of it.
+  const startMs = record.trigger === "rollback" ? -Infinity : Date.parse(record.start);
+  return log.changes.filter(({ seenAt }) => Date.parse(seenAt) <= startMs);
+}
+
+/** The own changes that the stack runs or is rolling out, newest first. Some need no write, and so have no rollout. */
+export function listRunning({
+  log,
+  records: [newest],
+  stack,
+}: StackHistory): readonly LoggedChange[] {
+  const { mode, status } = stack;
+  const { commitStatus, group } = assess(status, mode);
+  const isEnforced = group !== "observed" && status.suspended === undefined;
+  const isApplied = status.inSync || (isEnforced && commitStatus === "success");
+  const applied = isApplied ? listChangesUpTo(log, status.revision) : [];
+  const recorded = newest ? listChangesIn(log, newest) : [];
+  const last = (applied.length > recorded.length ? applied : recorded).find(isOwnChange);
+  const own = log.changes.filter(isOwnChange);
+  // A parent's id leaves out the secrets in its declarations, so a change may keep it.
+  const first = own.findIndex(
+    (each, index) =>
+      each === last || (haveSameResult(each, last) && !changesOnlySecrets(each, own[index + 1])),
+  );
+  return first < 0 ? [] : own.slice(first);
+}
+
+function changesOnlySecrets(change: LoggedChange, previous: LoggedChange | undefined): boolean {
+  return haveSameResult(change, previous) && change.objects?.length !== 0;
+}
