@@ -1,5 +1,6 @@
 import type { StackConfig } from "../config/agent-config.ts";
 import { type Declarations, pathsInDeclaration } from "../config/children/declarations.ts";
+import { hasPlaceholderSettings } from "../config/children/record.ts";
 import type { TreeChanges } from "../manifests/files/footprint.ts";
 import { ancestorsOf, isWithin, normalizeFolder } from "../manifests/files/source-tree.ts";
 import { once } from "../model/base/memoize.ts";
@@ -62,9 +63,11 @@ function mayDeclare(change: LoggedChange, child: string): boolean {
 export function matchOwnFiles(
   before: Rendered | undefined,
   after: RenderOutcome,
-  { parent, source }: Pick<StackConfig, "parent" | "source">,
+  config: StackConfig,
 ): (files: TreeChanges) => boolean {
-  const folder = parent?.isChartOnly ? [] : [normalizeFolder(source.path)];
+  const { parent, source } = config;
+  const folder =
+    parent?.isChartOnly || hasPlaceholderSettings(config) ? [] : [normalizeFolder(source.path)];
   const now = isRendered(after) ? (after.checkout.footprint ?? ["."]) : folder;
   const paths = [...now, ...(before?.checkout.footprint ?? [])];
   const isOfChild = once(() =>
