@@ -15,20 +15,29 @@ interface Failure {
 
 /**
  * Names the commits behind each rollout that has just failed. They stay with it, as its cause does.
+ * The newest one also gets those whose workloads fail later.
  * @param before The records of the previous pass.
  */
 export function withBlamedCommits(records: Records, before: Records, failure: Failure): Records {
   return records.map((record) => {
     const { blamed, ...rest } = record;
     if (record.outcome !== "failed") return blamed ? rest : record;
-    const wasFailed = before.some((it) => it.number === record.number && it.outcome === "failed");
-    const found = wasFailed ? [] : listBlamed(records, failure);
+    const earlier = before.find((it) => it.number === record.number && it.outcome === "failed");
+    if (earlier && record !== records[0]) return record;
+    const known = new Set(earlier?.stalls?.map(({ id }) => id));
+    const stalled = (records[0]?.stalls ?? []).map(({ id }) => id).filter((id) => !known.has(id));
+    const ids = earlier ? stalled : [...stalled, ...failure.rejected];
+    const found = [...((earlier && blamed) ?? []), ...listBlamed(ids, records, failure)];
     const unique = [...new Map(found.map((each) => [each.commit, each])).values()];
     return unique.length === 0 ? record : { ...record, blamed: unique.slice(0, BLAMED_MAX) };
   });
 }
 
-function listBlamed(records: Records, { descendants, log, rejected }: Failure): CommitSummary[] {
+function listBlamed(
+  ids: readonly string[],
+  records: Records,
+  { descendants, log }: Failure,
+): CommitSummary[] {
   const [newest] = records;
   if (newest === undefined) return [];
   const history = { log, records };
@@ -36,7 +45,6 @@ function listBlamed(records: Records, { descendants, log, rejected }: Failure): 
     ...(log?.changes ?? []).flatMap((it) => [it, ...(it.others ?? [])]),
     ...records.flatMap(listCommitsOf),
   ];
-  const ids = [...(newest.stalls ?? []).map(({ id }) => id), ...rejected];
   const own = ids.flatMap((id) => {
     const { commit, others = [] } = newest.watch?.faults?.find((each) => each.id === id) ?? {};
     if (commit !== undefined) {
