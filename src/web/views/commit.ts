@@ -2,7 +2,7 @@ import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { STACK_PREFIX } from "../../core/changes/log.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import type { CommitStage, Deadline, Successor } from "../../core/report/commits/progress.ts";
+import type { CommitStage, CommitSuccessor, Deadline } from "../../core/report/commits/progress.ts";
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
 import type { ObjectFate } from "../../core/report/commits/remains.ts";
 import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.ts";
@@ -304,7 +304,7 @@ function explainGroup(newest: string, commit: string): ElementContent {
       ];
 }
 
-function explainSuccessor({ commit, kind }: Successor): ElementContent {
+function explainSuccessor({ commit, kind }: CommitSuccessor): ElementContent {
   if (kind === "input") return " A setting, variable or chart version has changed since.";
   return kind === "rollback"
     ? [" The stack was rolled back to ", commitLink(commit), "."]

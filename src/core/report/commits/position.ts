@@ -6,7 +6,7 @@ import { haveSameResult, isOwnChange } from "./remains.ts";
 import type { FollowingStack } from "./stack.ts";
 
 /** All that decides a commit's state in a stack. A standby has it too. */
-export interface StackHistory {
+export interface LoggedStack {
   readonly stack: Pick<FollowingStack, "mode" | "status">;
   readonly log: ChangeLog;
   /** The stack's own, newest first. */
@@ -29,7 +29,7 @@ export function listRunning({
   log,
   records: [newest],
   stack,
-}: StackHistory): readonly LoggedChange[] {
+}: LoggedStack): readonly LoggedChange[] {
   const { mode, status } = stack;
   const { commitStatus, group } = assess(status, mode);
   const isEnforced = group !== "observed" && status.suspended === undefined;

@@ -7,8 +7,8 @@ import type { ObjectStatus } from "../documents/status-document.ts";
 import { hasSkippedChange, isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainWindow } from "../messages/incidents.ts";
 import { describeStack } from "../messages/overview.ts";
-import { listChangesIn, listRunning, type StackHistory } from "./position.ts";
-import { findRemains, isOwnChange, type RemainingObject, type Remains } from "./remains.ts";
+import { type LoggedStack, listChangesIn, listRunning } from "./position.ts";
+import { type ChangeRemains, findRemains, isOwnChange, type RemainingObject } from "./remains.ts";
 
 /** The most urgent first. */
 export const COMMIT_STAGES = [
@@ -39,7 +39,7 @@ export interface CommitProgress {
   /** The other commits that changed the stack in the rollout that brought it. */
   readonly companions: readonly string[];
   /** What has taken its place, or a part of it. An `input` is a setting, variable or chart version. */
-  readonly successor?: Successor | undefined;
+  readonly successor?: CommitSuccessor | undefined;
   /** The other commits that its failure names. */
   readonly suspects?: readonly string[];
   /** The stack still fails because of it. */
@@ -50,7 +50,7 @@ export interface CommitProgress {
 
 type Version = RolloutRecord["versions"][number];
 
-export interface Successor {
+export interface CommitSuccessor {
   readonly kind: "commit" | "input" | "rollback";
   readonly commit: string;
 }
@@ -67,16 +67,16 @@ type Verdict = Pick<CommitProgress, "state"> & Partial<CommitProgress>;
 export const NO_OBJECTS = { objects: [], objectCount: 0, companions: [] } as const;
 
 /** A change, and what the stack has made of it. */
-interface Facts extends StackHistory {
+interface Facts extends LoggedStack {
   readonly change: LoggedChange;
   readonly isRunning: boolean;
-  readonly remains: Remains;
+  readonly remains: ChangeRemains;
   /** The rollouts that had it, newest first. */
   readonly having: readonly RolloutRecord[];
 }
 
 /** The state of the commit that made one change of a stack's log. It answers only for that change. */
-export function findProgress(change: LoggedChange, history: StackHistory): CommitProgress {
+export function findProgress(change: LoggedChange, history: LoggedStack): CommitProgress {
   const { log, records } = history;
   if (isRejected(change)) return { state: "rejected", cause: change.error, ...NO_OBJECTS };
   const older = log.changes.slice(log.changes.indexOf(change) + 1);
@@ -119,7 +119,12 @@ function timesOf({ end, start, trigger }: RolloutRecord): CommitProgress["rollou
   return { start, trigger, ...(end && { end }) };
 }
 
-function findSuccessor({ having, isRunning, records, remains }: Facts): Successor | undefined {
+function findSuccessor({
+  having,
+  isRunning,
+  records,
+  remains,
+}: Facts): CommitSuccessor | undefined {
   const [newest] = records;
   if (!isRunning && having.length > 0 && newest?.trigger === "rollback") {
     return { kind: "rollback", commit: changeOf(newest).commit };
@@ -128,13 +133,19 @@ function findSuccessor({ having, isRunning, records, remains }: Facts): Successo
   return successor && { kind: successor.isInput ? "input" : "commit", commit: successor.commit };
 }
 
-/** A commit stays failed, unless all of it has run well since. */
+/** A commit stays failed, unless all of it still runs, and a later rollout has cleared it. */
 function findFailure(facts: Facts): Verdict | undefined {
   const { change, having, isRunning, records, remains, stack } = facts;
   const failed = having.find((each) => listBlamed(each).some((it) => isMadeBy(change, it)));
   if (failed === undefined) return undefined;
-  const hasRunWell = having.slice(0, having.indexOf(failed)).some(isGoodRollout);
-  if (hasRunWell && isRunning && remains.state === "live") return undefined;
+  const later = having.slice(0, having.indexOf(failed));
+  // A parent's rollout may succeed for a child while its own workload still crashes.
+  const isSuspected = records[0]?.watch?.faults?.some(({ commit = "", others = [] }) =>
+    [commit, ...others].some((each) => isMadeBy(change, each)),
+  );
+  const isCleared =
+    !isSuspected && later.some((each) => each.blamed !== undefined || isGoodRollout(each));
+  if (isCleared && isRunning && remains.state === "live") return undefined;
   const { checks, onFailure } = stack.status;
   const current = { isFailing: true, checks, deadlines: deadlineOf("failure", onFailure?.actsAt) };
   return {
@@ -160,7 +171,7 @@ function judgeAbsent({ having, records, stack }: Facts): Verdict {
 }
 
 /** The state of a commit that the stack has not begun to apply. */
-export function describeHold(stack: StackHistory["stack"]): Verdict {
+export function describeHold(stack: LoggedStack["stack"]): Verdict {
   const { status } = stack;
   if (status.window !== undefined) {
     const deadlines = deadlineOf("window", status.window.opensAt);
@@ -192,7 +203,7 @@ function judgeRunning(facts: Facts): Verdict {
   return isDone ? { state } : describeUnfinished(stack, !own.some(isMoving));
 }
 
-function describeUnfinished(stack: StackHistory["stack"], isHeld: boolean): Verdict {
+function describeUnfinished(stack: LoggedStack["stack"], isHeld: boolean): Verdict {
   const isWaiting = isHeld || stack.status.suspended !== undefined;
   return { state: isWaiting ? "waiting" : "rolling-out", cause: explainStack(stack) };
 }
@@ -225,7 +236,7 @@ function deadlineOf(kind: Deadline["kind"], at: string | undefined): Deadline[] 
   return at === undefined || at === "" ? [] : [{ kind, at }];
 }
 
-function explainStack(stack: StackHistory["stack"]): string {
+function explainStack(stack: LoggedStack["stack"]): string {
   const { cause, group, state } = describeStack(stack);
   return group === "approval" ? state : cause || state;
 }

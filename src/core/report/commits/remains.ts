@@ -10,7 +10,7 @@ export interface RemainingObject extends Pick<ChangedObject, "id" | "images"> {
   readonly fate: ObjectFate;
 }
 
-export interface Remains {
+export interface ChangeRemains {
   readonly state: "live" | "partly-replaced" | "replaced" | "reverted";
   readonly objects: readonly RemainingObject[];
   /** The newest change that has replaced or reverted any of it. */
@@ -34,7 +34,7 @@ export function findRemains(
   change: LoggedChange,
   later: readonly LoggedChange[],
   previous: LoggedChange | undefined,
-): Remains {
+): ChangeRemains {
   const objects = (change.objects ?? []).map((each) => ({
     id: each.id,
     ...(each.images && { images: each.images }),

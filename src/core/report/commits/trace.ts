@@ -4,7 +4,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
 import { EARLIER_COMMITS_MAX } from "../documents/stack-change.ts";
-import type { StackHistory } from "./position.ts";
+import type { LoggedStack } from "./position.ts";
 import {
   COMMIT_STAGES,
   type CommitProgress,
@@ -39,7 +39,7 @@ export type CommitTrace =
       readonly unrecorded: readonly string[];
     };
 
-export interface StackCommits extends StackHistory {
+export interface StackCommits extends LoggedStack {
   readonly stack: FollowingStack;
   readonly recent: RecentCommits | undefined;
 }
@@ -51,7 +51,7 @@ export interface Histories {
   readonly showsAllCommits: boolean;
 }
 
-function parseHistory({ changes, rollouts, status }: FollowingStack): Omit<StackHistory, "stack"> {
+function parseHistory({ changes, rollouts, status }: FollowingStack): Omit<LoggedStack, "stack"> {
   const records = parseRollouts(rollouts).filter((each) => !each.childrenOnly && !each.observed);
   return { records, log: readChangeLog(changes, records, status) ?? { through: "", changes: [] } };
 }

@@ -7,7 +7,7 @@ import type { PageStack } from "../../../../src/core/report/page-document.ts";
 export interface Answers {
   /** For each commit, its state by stack. */
   readonly states: readonly Readonly<Record<string, string>>[];
-  /** By stack, the commits that its newest rollout names, if that has failed. */
+  /** By stack, the commits that its present failure names. */
   readonly blame: Readonly<Record<string, readonly number[]>>;
 }
 
@@ -21,7 +21,10 @@ export async function readAnswers(
     if (trace.kind !== "found") return { "every stack": trace.kind };
     return Object.fromEntries(trace.stacks.map(({ name, state }) => [name, state]));
   });
-  const blame = stacks.map(({ records: [newest], stack }) => {
+  const blame = stacks.map(({ records, stack }) => {
+    // A parent's rollout may succeed for a child while its own workload still crashes.
+    const isStalled = stack.status.objects.some(({ phase }) => phase === "Stalled");
+    const newest = records.find(({ outcome }) => !isStalled || outcome === "failed");
     const named = newest?.outcome === "failed" ? (newest.blamed ?? [blamedChangeOf(newest)]) : [];
     return [stack.status.name, named.map(({ commit }) => commits.indexOf(commit))] as const;
   });

@@ -75,6 +75,9 @@ function compareStates({ series, single, together }: Plays): readonly string[] {
     return Object.keys({ ...a, ...b }).flatMap((stack) => {
       const [one = "absent", all = "absent"] = [a[stack], b[stack]];
       const isCandidate = all === "failed" && together.blame[stack]?.includes(index) === true;
+      if (commit.title.startsWith("crash") && [one, all].includes("live")) {
+        return `State: commit ${index} in ${stack} is live, although its image crashes`;
+      }
       if (one === all || (isCandidate && stack in a)) return [];
       if (one === "failed" && hasNeverRun && OVERTAKEN.has(all)) return [];
       return `State: commit ${index} in ${stack} is ${one} one by one, and ${all} together`;

@@ -115,16 +115,16 @@ export class Series {
     this.#commit("invalid", { ...this.#files, ...drawImage(), [path]: "apiVersion: v1\nkind: [" });
     const { [path]: _, ...others } = this.#files;
     this.#commit("repair", { ...others, ...drawImage() });
+    // Only the repair can be rendered, so either commit may have made any of these changes.
+    const pair = this.commits.splice(-2);
+    const apps = pair.flatMap((each) => each.apps);
+    this.commits.push(...pair.map((each) => ({ ...each, apps })));
   }
 
   #commit(kind: string, files: Files): void {
     const paths = Object.keys(files).filter((path) => files[path] !== this.#files[path]);
-    // What an invalid commit has changed arrives with its repair.
-    const carried = kind === "repair" ? (this.commits.at(-1)?.apps ?? []) : [];
-    const apps = APPS.filter(
-      (app) =>
-        carried.includes(app) ||
-        [this.#pathOf(app), this.#pathOf(app, "settings")].some((each) => paths.includes(each)),
+    const apps = APPS.filter((app) =>
+      [this.#pathOf(app), this.#pathOf(app, "settings")].some((each) => paths.includes(each)),
     );
     this.commits.push({ title: [kind, ...paths].join(" "), files, apps });
   }
