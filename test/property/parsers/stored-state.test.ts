@@ -11,6 +11,8 @@ import { readEditLog } from "../../../src/agent/edits/log-text.ts";
 import { parseMarker, renderMarker } from "../../../src/agent/previews/marker.ts";
 import { parseInputHistory } from "../../../src/agent/source/input-history.ts";
 import { decodeRelease, encodeRelease } from "../../../src/agent/source/release/helm-storage.ts";
+import { parseChangeLog } from "../../../src/core/changes/log.ts";
+import { readChangeLog } from "../../../src/core/changes/stored-log.ts";
 import { parseWithheldEdits } from "../../../src/core/drift/disclosure/withheld-edits.ts";
 import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
 import { parseUpgrade } from "../../../src/core/migration/upgrade-record.ts";
@@ -192,6 +194,17 @@ describeParser("the log of edits", {
   samples: [EDITS],
   length: 100_000,
   worstCases: [withDeepValue(EDITS), DEEP_LISTS],
+});
+
+const CHANGES = JSON.stringify(readChangeLog(undefined, rolloutRecords(3), undefined));
+
+describeParser("the log of changes", {
+  parse: parseChangeLog,
+  isRejection: (log) => log === undefined,
+  write: (log) => JSON.stringify(log),
+  samples: [CHANGES],
+  length: 100_000,
+  worstCases: [DEEP_LISTS],
 });
 
 const FIGHT = {

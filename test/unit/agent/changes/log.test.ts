@@ -1,0 +1,139 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { ReleaseRenderer } from "../../../../src/agent/source/release-renderer.ts";
+import { parseChangeLog } from "../../../../src/core/changes/log.ts";
+import { shortCommit } from "../../../../src/core/model/base/text.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
+import { child } from "../../../support/agent/child-removal.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+
+const TYPO = "kind: [";
+
+/** The folders of the children lie within that of their parent. */
+function map(stack: string, value: string, name = "x") {
+  return { [`clusters/prod/apps/${stack}/${name}.yaml`]: configMapText(name, value) };
+}
+
+async function start() {
+  const files = { ...map("a", "1"), ...map("b", "1") };
+  const agent = await runParent(files, { children: { folders: ["/clusters/prod/apps/*"] } });
+  agent.repository("prod").hasParents = true;
+  function readLog(stack: string) {
+    const state = agent.cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
+    return parseChangeLog(textAt(state, "data", "changes"))?.changes ?? [];
+  }
+  /** The stored changes after the first, oldest first, as a commit with its objects. */
+  function listChanges(stack: string) {
+    const changes = readLog(stack).slice(0, -1).toReversed();
+    return changes.map(({ commit, error, objects }) => [
+      commit,
+      error ? "invalid" : objects?.map(({ id }) => id),
+    ]);
+  }
+  return { ...agent, readLog, listChanges };
+}
+
+test.each(["one by one", "together", "while the agent is down"])(
+  "commits that are pushed %s each get their own entry, in the stacks that they change",
+  async (way) => {
+    const agent = await start();
+    const commits = [];
+    if (way === "while the agent is down") await agent.uninstall();
+    for (const files of [
+      map("a", "2"),
+      { "clusters/prod/apps/a/README.md": "" },
+      map("b", "2"),
+      { "clusters/prod/apps/a/typo.yaml": TYPO },
+      { "clusters/prod/apps/a/typo.yaml": null, ...map("a", "1", "z") },
+      { "README.md": "" },
+    ]) {
+      commits.push(way === "one by one" ? await agent.push(files) : agent.commit(files));
+    }
+    if (way === "while the agent is down") await agent.restart();
+    await agent.clock.advance(10_000);
+    expect(agent.listChanges("a")).toEqual([
+      [commits[0], ["ConfigMap/a/x"]],
+      [commits[3], "invalid"],
+      [commits[4], ["ConfigMap/a/z"]],
+    ]);
+    expect(agent.listChanges("b")).toEqual([[commits[2], ["ConfigMap/b/x"]]]);
+    expect(agent.readLog("prod").filter(({ only }) => only !== "children")).toHaveLength(1);
+  },
+);
+
+test("a commit and its revert in one push are both recorded", async () => {
+  const agent = await start();
+  const commits = [agent.commit(map("a", "2")), await agent.push(map("a", "1"), "Revert")];
+  expect(agent.listChanges("a")).toEqual(commits.map((each) => [each, ["ConfigMap/a/x"]]));
+  const [revert, change] = agent.readLog("a").map(({ objects }) => objects?.[0]);
+  expect(revert?.after).toBe(change?.before);
+});
+
+test("a push of 20 commits renders only the stack that they touch, and its parent once", async () => {
+  const agent = await start();
+  const renders = vi.spyOn(ReleaseRenderer.prototype, "checkOutToCompare");
+  onTestFinished(() => renders.mockRestore());
+  for (let index = 0; index < 20; index += 1) agent.commit(map("a", `v${index}`));
+  await agent.clock.advance(10_000);
+  // The tip's own render is not among these.
+  expect(renders).toHaveBeenCalledTimes(19);
+  expect(new Set(renders.mock.contexts).size).toBe(1);
+  expect(agent.listChanges("a")).toHaveLength(20);
+  expect(agent.statusOf("b")?.tip).toBe(agent.firstCommit);
+});
+
+test("beyond 20 commits of one push, the oldest are a range", async () => {
+  const agent = await start();
+  const commits = Array.from({ length: 23 }, (_, index) => agent.commit(map("a", `v${index}`)));
+  await agent.clock.advance(10_000);
+  expect(agent.listChanges("a").map(([commit]) => commit)).toEqual(commits.slice(3));
+  expect(agent.readLog("a").at(-2)).toMatchObject({
+    after: agent.firstCommit,
+    others: [2, 1, 0].map((index) => ({ commit: commits[index] })),
+  });
+});
+
+test("a state without a log gets one from its rollouts", async () => {
+  const agent = await start();
+  const first = await agent.push(map("a", "2"));
+  await agent.uninstall();
+  await agent.editState("a", { changes: "" }, 0);
+  await agent.restart();
+  const second = await agent.push(map("a", "1", "z"));
+  expect(agent.listChanges("a")).toEqual([
+    [first, undefined],
+    [second, ["ConfigMap/a/z"]],
+  ]);
+});
+
+function db(tag: string, annotations = {}) {
+  return { "web/db.yaml": workload("db", tag, annotations) };
+}
+
+test.each([
+  ["a later ConfigMap", [db("1.0.9"), { "web/a.yaml": configMapText("web", "2") }], [0]],
+  ["an earlier ConfigMap", [{ "web/a.yaml": configMapText("web", "2") }, db("1.0.9")], [1]],
+  ["a change that leaves its pods alone", [db("1.0.9"), db("1.0.9", { team: "a" })], [0]],
+  ["another change of its pods", [db("1.0.8"), db("1.0.9")], [1, 0]],
+  ["an invalid file", [{ ...db("1.0.9"), "web/t.yaml": TYPO }, { "web/t.yaml": null }], [1, 0]],
+])(
+  "a crash that is pushed with %s blames the commits that may have caused it",
+  async (_, pushed, blamed) => {
+    const agent = await runParentWithStatefulSets(
+      { ...child("web"), ...db("1.0.0") },
+      { onFailure: {} },
+    );
+    agent.repository("prod").hasParents = true;
+    const commits = pushed.map((files) => agent.commit(files));
+    await agent.wait(50_000);
+    const expected = blamed.map((index) => commits[index]);
+    for (const name of ["web", "prod"]) {
+      const [record] = agent.stackOf(name).rollouts.records;
+      expect(record?.blamed?.map(({ commit }) => commit)).toEqual(expected);
+    }
+    const names = expected.map((each) => shortCommit(each)).join(" or ");
+    expect(JSON.stringify(agent.statusOf("web"))).toContain(`"${names} changed its pods`);
+  },
+);
