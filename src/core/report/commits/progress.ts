@@ -70,6 +70,8 @@ export const NO_OBJECTS = { objects: [], objectCount: 0, companions: [] } as con
 interface Facts extends LoggedStack {
   readonly change: LoggedChange;
   readonly isRunning: boolean;
+  /** The own changes after it that the stack runs. */
+  readonly later: readonly LoggedChange[];
   readonly remains: ChangeRemains;
   /** The rollouts that had it, newest first. */
   readonly having: readonly RolloutRecord[];
@@ -86,7 +88,7 @@ export function findProgress(change: LoggedChange, history: LoggedStack): Commit
   const later = running.slice(0, Math.max(0, running.indexOf(change)));
   const remains = findRemains(change, later, older.find(isOwnChange));
   const having = records.filter((each) => listChangesIn(log, each).includes(change));
-  const facts = { ...history, change, having, remains, isRunning: running.includes(change) };
+  const facts = { ...history, change, having, later, remains, isRunning: running.includes(change) };
   return {
     ...describeArrival(facts),
     objectCount: remains.objects.length + (change.more ?? 0),
@@ -133,19 +135,20 @@ function findSuccessor({
   return successor && { kind: successor.isInput ? "input" : "commit", commit: successor.commit };
 }
 
-/** A commit stays failed, unless all of it still runs, and a later rollout has cleared it. */
+/** A commit stays failed, unless it has run unchanged since, and a later rollout has cleared it. */
 function findFailure(facts: Facts): Verdict | undefined {
-  const { change, having, isRunning, records, remains, stack } = facts;
+  const { change, having, isRunning, later, records, remains, stack } = facts;
   const failed = having.find((each) => listBlamed(each).some((it) => isMadeBy(change, it)));
   if (failed === undefined) return undefined;
-  const later = having.slice(0, having.indexOf(failed));
+  const since = having.slice(0, having.indexOf(failed));
   // A parent's rollout may succeed for a child while its own workload still crashes.
   const isSuspected = records[0]?.watch?.faults?.some(({ commit = "", others = [] }) =>
     [commit, ...others].some((each) => isMadeBy(change, each)),
   );
   const isCleared =
-    !isSuspected && later.some((each) => each.blamed !== undefined || isGoodRollout(each));
-  if (isCleared && isRunning && remains.state === "live") return undefined;
+    !isSuspected && since.some((each) => each.blamed !== undefined || isGoodRollout(each));
+  const isTouched = later.some((each) => remains.objects.some(({ id }) => mayChange(each, id)));
+  if (isCleared && isRunning && !isTouched && remains.state === "live") return undefined;
   const { checks, onFailure } = stack.status;
   const current = { isFailing: true, checks, deadlines: deadlineOf("failure", onFailure?.actsAt) };
   return {
