@@ -1,5 +1,5 @@
 import { changeOf } from "../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import { isGoodRollout, type RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { CommitSummary } from "../report/documents/stack-change.ts";
 import {
   type ChangedObject,
@@ -47,6 +47,40 @@ export function listAuthors(
     const causes = [change, ...before.slice(0, count < 0 ? undefined : count)];
     return causes.flatMap((each) => [each, ...(each.others ?? [])]).map(toSummary);
   });
+}
+
+/**
+ * The commits that may have made these objects or checks fail in the newest rollout, the likeliest first.
+ * No commit answers for what new inputs have broken, or for an object that ran well since its last change.
+ */
+export function listSuspects(ids: readonly string[], history: History): readonly CommitSummary[] {
+  const { log, records } = history;
+  function isForInputs(record: RolloutRecord): boolean {
+    return record.trigger === "inputs" && listChangesOf(record, history).length === 0;
+  }
+  const count = records.findIndex(
+    (each) => isGoodRollout(each) || each.trigger === "rollback" || isForInputs(each),
+  );
+  const unproven = records.slice(0, count < 0 ? undefined : count);
+  const suspects = ids.flatMap((id) => {
+    const fault = records[0]?.watch?.faults?.find((each) => each.id === id);
+    if (fault?.commit === undefined) {
+      const authors = unproven.values().map((each) => listAuthors(id, each, history));
+      return authors.find((each) => each.length > 0) ?? [];
+    }
+    if (records.some((each) => each.number === fault.rollout && isForInputs(each))) return [];
+    const known = [
+      ...(log?.changes ?? []).flatMap((it) => [it, ...(it.others ?? [])]),
+      ...records.flatMap(listCommitsOf),
+    ];
+    const commits = [fault.commit, ...(fault.others ?? [])];
+    return commits.flatMap((each) => known.find((it) => it.commit === each) ?? []);
+  });
+  return withoutRepeats(suspects);
+}
+
+export function withoutRepeats(commits: readonly CommitSummary[]): readonly CommitSummary[] {
+  return [...new Map(commits.map((each) => [each.commit, toSummary(each)])).values()];
 }
 
 /** All commits that a rollout brought to the stack, newest first. */

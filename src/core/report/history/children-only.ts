@@ -56,16 +56,17 @@ function sumUp(
   next: RolloutRecord | undefined,
   { mask }: Context,
 ): RolloutRecord {
-  const { cause: _, end: __, failedLate: ___, partial: ____, ...rest } = rollout;
+  const { blamed: _, cause: __, end: ___, failedLate: ____, partial: _____, ...rest } = rollout;
   const records = members.map(({ record }) => record);
   const [open = rest] = addChanges([{ ...rest, outcome: "in-progress" }], records, mask);
   const ends = [rollout.start, ...records.flatMap((each) => each.end ?? [])];
   const end = ends.toSorted().at(-1) ?? rollout.start;
   const failed = members.find(({ record }) => record.outcome === "failed");
   if (failed !== undefined) {
-    const { cause, failedLate } = failed.record;
+    const { blamed, cause, failedLate } = failed.record;
     const line = toCauseLine(`stack ${failed.stack}: ${cause}`, mask);
-    return { ...open, end, outcome: "failed", cause: line, ...(failedLate && { failedLate }) };
+    const details = { cause: line, ...(blamed && { blamed }), ...(failedLate && { failedLate }) };
+    return { ...open, end, outcome: "failed", ...details };
   }
   if (records.every((each) => each.outcome === "succeeded")) {
     return { ...open, end, outcome: "succeeded", partial: true };
