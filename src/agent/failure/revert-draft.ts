@@ -13,7 +13,7 @@ import { setOrDelete } from "../../core/model/base/collections.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
-import { objectKey } from "../../core/model/object/object-id.ts";
+import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import type { FileChange } from "../../ports/proposal-branch-port.ts";
 import { readEditable } from "../adopt/draft-commit.ts";
 import {
@@ -32,6 +32,8 @@ import type { LocalStacks } from "../stacks/tip-state.ts";
 
 /** The maximum number of trial renders of one stack in the search for the files to restore. */
 const TRIALS_MAX = 200;
+
+const INSEPARABLE = "other changes would be restored too";
 
 /** A commit and its files. */
 interface Commit {
@@ -98,16 +100,23 @@ export class RevertDraft {
 
   /**
    * Restores a stack's files and its declaration to `commit`.
+   * @param only The ids of the objects to restore. All others must render as before.
    * @returns the reason if nothing was restored.
    * @throws {AgentError}
    */
-  async restore(name: string, commit: string): Promise<string | undefined> {
+  async restore(
+    name: string,
+    commit: string,
+    only?: readonly string[],
+  ): Promise<string | undefined> {
     const [tree, files] = [this.#tree, new Map(this.#files)];
     try {
       const good = { commit, tree: await readTree(this.#root, commit) };
       const stack = this.#requireRunningStack(name);
-      const sharesRestoredFile = await this.#restoreOwnFiles(stack, good);
+      const sharesRestoredFile = await this.#restoreOwnFiles(stack, good, only);
+      const withOwnFiles = this.#tree;
       await this.#restoreDeclaration(stack.setup.config, good);
+      if (only && this.#tree !== withOwnFiles) throw new UnrestorableError(INSEPARABLE);
       if (sharesRestoredFile || differingPaths(tree, this.#tree).length > 0) return undefined;
       throw new UnrestorableError(`its files are the same as in ${shortCommit(commit)}`);
     } catch (error) {
@@ -124,16 +133,25 @@ export class RevertDraft {
    * Restores the files that the stack renders.
    * @returns whether one of them was already restored for another stack.
    */
-  async #restoreOwnFiles(stack: RegisteredStack, good: Commit): Promise<boolean> {
+  async #restoreOwnFiles(
+    stack: RegisteredStack,
+    good: Commit,
+    only: readonly string[] | undefined,
+  ): Promise<boolean> {
     const { config } = stack.setup;
     const render = this.#rendererOf(stack);
     const [goodContent, newerContent] = [await render(good.tree), await render(this.#tree)];
     const footprint = [...goodContent.footprint, ...newerContent.footprint];
     const paths = this.#pathsIn(footprint, config, good);
     const sharesRestoredFile = paths.some((path) => this.#files.has(path));
-    // Restore only the files that change the render: a parent's folder also holds declarations, and the
-    // repository's root holds unrelated files.
-    if (declaresChildren(config) || footprint.includes(".")) {
+    if (only !== undefined) {
+      const [wanted, others] = [selectObjects(only, true), selectObjects(only, false)];
+      await this.#restoreNeeded(paths, createSearch(good, render, goodContent, wanted));
+      const { isRestored: keepsOthers } = createSearch(good, render, newerContent, others);
+      if (!(await keepsOthers(this.#tree))) throw new UnrestorableError(INSEPARABLE);
+    } else if (declaresChildren(config) || footprint.includes(".")) {
+      // Restore only the files that change the render: a parent's folder also holds declarations, and the
+      // repository's root holds unrelated files.
       await this.#restoreNeeded(paths, createSearch(good, render, goodContent, objectsOf));
     } else {
       // Restore unchanged files too, because a tree entry does not show a change of the executable bit.
@@ -294,6 +312,19 @@ function withEntries(
 
 function objectsOf({ objects }: ParsedContent): readonly ParsedManifest[] {
   return objects.flat();
+}
+
+/** A file may leave out an object's namespace, so only kinds and names are compared. */
+function selectObjects(
+  ids: readonly string[],
+  isListed: boolean,
+): (content: ParsedContent) => readonly ParsedManifest[] {
+  const listed = ids.flatMap((each) => parseObjectId(each) ?? []);
+  const keys = new Set(listed.map((id) => objectKey({ ...id, namespace: "" })));
+  return (content) =>
+    objectsOf(content).filter(
+      ({ id }) => keys.has(objectKey({ ...id, namespace: "" })) === isListed,
+    );
 }
 
 function documentsOf({ children, objects }: ParsedContent): readonly ParsedManifest[] {

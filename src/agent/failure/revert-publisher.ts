@@ -10,7 +10,8 @@ import {
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { TAKEN_OVER } from "../../core/release/response/obstacles.ts";
-import { findRecordedChange, recordedCommit } from "../../core/report/documents/named-commit.ts";
+import { findRevertScope, narrowFailure } from "../../core/release/response/revert-scope.ts";
+import { recordedCommit } from "../../core/report/documents/named-commit.ts";
 import { isUndoneCleared } from "../../core/report/documents/rollout-record.ts";
 import {
   BOTH_FAIL_COMMENT,
@@ -41,7 +42,7 @@ export interface RevertDeps
   readonly registry: LocalStacks;
 }
 
-interface FailedStack extends Omit<RevertedStack, "good">, Pick<UnresolvedFailure, "good"> {
+interface FailedStack extends UnresolvedFailure, Pick<RevertedStack, "rolledBackTo" | "stack"> {
   /** Why no pull request can revert the failure. */
   readonly obstacle: string | undefined;
 }
@@ -224,16 +225,22 @@ export class RevertPublisher {
     return this.#pullRequest;
   }
 
-  /** The texts name the commits that changed the stack, whose files are the same. */
-  #withNamedCommits(reverted: RevertedStack): RevertedStack {
-    const { commit, good, rolledBackTo, stack } = reverted;
-    const records = this.#deps.registry.get(stack)?.rollouts.records ?? [];
-    const { author, commit: failed, subject } = findRecordedChange(records, commit) ?? reverted;
+  /**
+   * Restores only what the commits to blame have changed if that is possible, and otherwise the whole stack.
+   * @returns the reason if nothing was restored.
+   */
+  async #restore(draft: RevertDraft, failure: FailedStack): Promise<RevertedStack | string> {
+    const { good = "", rolledBackTo, stack } = failure;
+    const { rollouts, source } = this.#deps.registry.get(stack) ?? {};
+    const records = rollouts?.records ?? [];
+    const { failed, objects } = findRevertScope(failure, { log: source?.changes.log, records });
+    const isPartial = objects !== undefined && !(await draft.restore(stack, good, objects));
+    const reason = isPartial ? undefined : await draft.restore(stack, good);
+    if (reason !== undefined) return reason;
     return {
-      ...reverted,
-      commit: failed,
-      subject,
-      author,
+      ...(isPartial ? narrowFailure(failure, objects) : failure),
+      failed,
+      isPartial,
       good: recordedCommit(records, good),
       rolledBackTo: rolledBackTo && recordedCommit(records, rolledBackTo),
     };
@@ -247,12 +254,12 @@ export class RevertPublisher {
     const draft = await RevertDraft.open(setup, registry, tip);
     const restoredStacks: RevertedStack[] = [];
     const omitted: { stack: string; reason: string }[] = [];
-    for (const [index, { good = "", obstacle, ...each }] of failedStacks.entries()) {
+    for (const [index, each] of failedStacks.entries()) {
       const limitReason =
         index < STACKS_MAX ? undefined : `more than ${STACKS_MAX} stacks have failed`;
-      const reason = obstacle ?? limitReason ?? (await draft.restore(each.stack, good));
-      if (reason === undefined) restoredStacks.push(this.#withNamedCommits({ ...each, good }));
-      else omitted.push({ stack: each.stack, reason });
+      const result = each.obstacle ?? limitReason ?? (await this.#restore(draft, each));
+      if (typeof result === "string") omitted.push({ stack: each.stack, reason: result });
+      else restoredStacks.push(result);
     }
     const [first, ...others] = restoredStacks;
     this.#noFilesReason = first === undefined ? omitted[0]?.reason : undefined;

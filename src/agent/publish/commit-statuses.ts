@@ -1,21 +1,25 @@
 import { LRUCache } from "lru-cache";
+import type { ChangeLog } from "../../core/changes/log.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
-  type ChildRollout,
   changesOwnObjects,
   findChangedDescendants,
   isStillChangedBy,
   listDescendants,
 } from "../../core/report/history/children.ts";
+import { listFailedCommits } from "../../core/report/history/commit-blame.ts";
 import {
   type CommitState,
   describeCommitOfChildren,
   describeCommitStatuses,
   describeEarlierCommit,
   describeLateOutcome,
+  describeRecovery,
+  type FamilyRollouts,
+  toDescription,
 } from "../../core/report/history/commit-status.ts";
 import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
@@ -43,13 +47,19 @@ const COMMITS_MAX = 20;
 /** How many of the newest rollouts may need a status. Each costs a new leader a request to the forge. */
 const ROLLOUTS_MAX = 10;
 
-type Rollouts = Pick<ChildRollout, "children" | "records">;
+/** How many failed commits get a status. With the newest ones, they must fit into `COMMITS_MAX`. */
+const FAILED_MAX = 7;
+
+type Rollouts = FamilyRollouts;
 
 interface Context extends Pick<PublisherContext, "setup" | "currentStatus" | "errors"> {
   readonly rollouts: Rollouts & {
     withEarlierOfChildren(records: Rollouts["records"]): Rollouts["records"];
   };
-  readonly source: { readonly isTipForChildren: boolean };
+  readonly source: {
+    readonly isTipForChildren: boolean;
+    readonly changes: { readonly log: ChangeLog | undefined };
+  };
 }
 
 type DesiredStatus = PostedStatus & {
@@ -64,11 +74,19 @@ interface TrackedCommit {
   postCount: number;
   /** The stacks that last decided its state, while it was the active commit. */
   awaited?: CommitState["awaited"];
+  /** The stack whose failure it was blamed for. */
+  failedIn?: string;
   /** States that the forge will not accept for this commit. */
   readonly rejectedStates: Set<PostedStatus["state"]>;
   /** The earliest time for the next progress update. */
   nextUpdateAtMs: number;
   retryAtMs: number;
+}
+
+interface Failures {
+  /** By the commit that is to blame. */
+  readonly descriptions: ReadonlyMap<string, string>;
+  readonly stacks: readonly (Rollouts & { readonly name: string })[];
 }
 
 interface Update {
@@ -159,7 +177,7 @@ export class CommitStatusPublisher {
     if (commitStatuses === "none") return [];
     const status = this.#context.currentStatus();
     const { children, records } = this.#context.rollouts;
-    const rollouts = { children, records };
+    const rollouts = { children, log: this.#context.source.changes.log, records };
     for (const { commit, failedLate, observed } of records.slice(0, ROLLOUTS_MAX)) {
       if (failedLate === true && observed === undefined) this.#track(commit);
     }
@@ -169,15 +187,17 @@ export class CommitStatusPublisher {
     const ofChildren = this.#context.source.isTipForChildren
       ? describeCommitOfChildren(status, lengthMax, rollouts)
       : undefined;
-    const currentStatuses = describeCommitStatuses(status, lengthMax, changed, records).map(
+    const currentStatuses = describeCommitStatuses(status, lengthMax, changed, rollouts).map(
       (each) => (each.commit === ofChildren?.commit ? ofChildren : each),
     );
+    const failures = this.#trackFailures(rollouts, lengthMax);
     for (const { commit, awaited } of currentStatuses) this.#track(commit).awaited = awaited;
     return [...this.#commits.values()].toReversed().flatMap((trackedCommit) => {
       const desiredStatus =
         followRecord(trackedCommit, rollouts, lengthMax) ??
         currentStatuses.find(({ commit }) => commit === trackedCommit.commit) ??
         followChanges(trackedCommit, rollouts, status, lengthMax) ??
+        followBlame(trackedCommit, failures, lengthMax) ??
         describeSuperseded(trackedCommit.commit, status);
       if (desiredStatus === undefined) return [];
       if (commitStatuses === "final" && desiredStatus.state === "pending") return [];
@@ -185,6 +205,23 @@ export class CommitStatusPublisher {
       const dueAtMs = findDueTime(trackedCommit, desiredStatus);
       return dueAtMs === undefined ? [] : [{ trackedCommit, desiredStatus, dueAtMs }];
     });
+  }
+
+  /** Tracks the commits that are to blame in the stack or a descendant, even those that never were a tip. */
+  #trackFailures(rollouts: Rollouts, lengthMax: number): Failures {
+    const own = { ...rollouts, name: this.#context.setup.config.name };
+    const stacks = [...listDescendants(rollouts.children), own];
+    const failed = stacks.flatMap((stack) =>
+      listFailedCommits(stack).map((each) => ({ ...each, stack: stack.name })),
+    );
+    const descriptions = new Map<string, string>();
+    for (const { cause, commit, stack } of failed) {
+      if (descriptions.has(commit) || descriptions.size >= FAILED_MAX) continue;
+      const where = stack === own.name ? "" : ` in ${stack}`;
+      descriptions.set(commit, toDescription(`failed${where}: ${cause}`, lengthMax));
+      this.#track(commit).failedIn = stack;
+    }
+    return { descriptions, stacks };
   }
 
   /** Sends one request: a read if the forge's status is unknown, and otherwise the update. */
@@ -237,6 +274,21 @@ function followRecord(
   return late && { ...late, isLate: late.state === "failure" };
 }
 
+/** The failure of a commit that is not the newest, and its recovery. */
+function followBlame(
+  { commit, failedIn, postedStatus }: TrackedCommit,
+  { descriptions, stacks }: Failures,
+  lengthMax: number,
+): DesiredStatus | undefined {
+  const description = descriptions.get(commit);
+  if (typeof postedStatus === "string" || postedStatus.state !== "failure") {
+    return description === undefined ? undefined : { state: "failure", description };
+  }
+  const stack =
+    description === undefined && failedIn && stacks.find(({ name }) => name === failedIn);
+  return stack ? describeRecovery(commit, stack, lengthMax) : undefined;
+}
+
 /** A workload that keeps crashing seems to make progress after each restart. */
 function staysFailed(
   { commit, postedStatus }: TrackedCommit,
@@ -251,7 +303,7 @@ function staysFailed(
 /** A later commit for other stacks does not supersede one whose stacks are still rolling it out. */
 function followChanges(
   { awaited, commit, postedStatus }: TrackedCommit,
-  { children, records }: Rollouts,
+  { children, log, records }: Rollouts,
   status: StackStatus,
   lengthMax: number,
 ): DesiredStatus | undefined {
@@ -264,7 +316,11 @@ function followChanges(
   const isOwnReplaced = awaited.isOwnChanged !== changesOwnObjects(status, [commit]);
   const isReplaced = isOwnReplaced || changed.length < names.size;
   if (isReplaced || (names.size === 0 && !awaited.isOwnChanged)) return undefined;
-  const next = describeEarlierCommit(status, lengthMax, commit, { children: changed, records });
+  const next = describeEarlierCommit(status, lengthMax, commit, {
+    children: changed,
+    log,
+    records,
+  });
   // The description also counts other children, whose progress is no news for this commit.
   // Nor is the wait for a later commit's pass, which makes every child look pending.
   return posted !== undefined && [posted.state, "pending"].includes(next.state) ? posted : next;

@@ -28,7 +28,7 @@ import { Outbox } from "./outbox.ts";
 
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
   readonly state: Pick<StateStore, "current" | "read" | "write">;
-  readonly source: Pick<SourceTracker, "inputs">;
+  readonly source: Pick<SourceTracker, "changes" | "inputs">;
   readonly registry: Pick<StackRegistry, "get">;
   readonly rollouts: {
     readonly records: readonly RolloutRecord[];
@@ -160,7 +160,7 @@ export class Notifier {
   }
 
   #view(status: StackStatus = this.#deps.currentStatus()): StackView {
-    const { registry, rollouts, setup, state } = this.#deps;
+    const { registry, rollouts, setup, source, state } = this.#deps;
     const nowMs = setup.ports.clock.now();
     const ancestorErrors = (setup.config.parent?.lineage ?? []).flatMap(
       (name) => registry.get(name)?.status.refusals.filter(({ id }) => id === "") ?? [],
@@ -171,6 +171,7 @@ export class Notifier {
       status: setup.config.parent?.sharesCommit === true ? status : statusOfOwnSource,
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
+      log: source.changes.log,
       listChildren: () => rollouts.children,
       isAutomaticRollbackOn: setup.config.onFailure?.rollback === true,
       explainNoRollback: () => this.#deps.failures?.explainNoRollback(status),
@@ -190,7 +191,8 @@ export class Notifier {
     else this.#deadlineTimer.set(dueAtMs - setup.ports.clock.now(), () => queue.requestPass());
   }
 
-  #toNotification({ event, commit: eventCommit, details, ...otherFields }: Change): Notification {
+  #toNotification(found: Change): Notification {
+    const { event, commit: eventCommit, change: named, details, ...otherFields } = found;
     const { currentStatus, rollouts, setup, source } = this.#deps;
     const status = currentStatus();
     const commit = eventCommit ?? status.revision;
@@ -198,10 +200,12 @@ export class Notifier {
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
     const { secrets } = source.inputs;
     const hasSubject = subject !== "" && EVENTS_WITH_SUBJECT.includes(event);
-    const ownChange =
-      event === "stalled" && eventCommit === undefined ? status.ownChange : undefined;
+    const suspect = event === "blocked" ? status.suspects?.[0] : undefined;
     const change =
-      ownChange ?? findRecordedChange(rollouts.records, commit) ?? findChange(status, commit);
+      named ??
+      suspect ??
+      findRecordedChange(rollouts.records, commit) ??
+      findChange(status, commit);
     const hasOtherChange =
       change !== undefined && change.commit !== commit && !otherFields.unchanged;
     return {

@@ -36,6 +36,7 @@ export function listChildRollouts(
       state: registry.children.stateOf(name, status),
       changedBy: child?.source.changedBy,
       records,
+      log: child?.source.changes.log,
       parentRecords,
       children,
     };

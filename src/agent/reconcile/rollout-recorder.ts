@@ -1,9 +1,9 @@
 import { digestDeclarations, mayContainSecret } from "../../core/changes/content.ts";
 import { describeRolloutChange, withChanges } from "../../core/changes/status-fields.ts";
+import { withSuspects } from "../../core/changes/suspects.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
 import { waitedSinceField } from "../../core/plan/inventory/child-rollback.ts";
 import {
   countUnreported,
@@ -56,7 +56,6 @@ import {
   addChanges,
   addPrunes,
   beginRollout,
-  findFirstFailedCommit,
   findRolloutForCommit,
   hasMoved,
   hasSameContent,
@@ -182,7 +181,7 @@ export class RolloutRecorder {
     const { setup, source } = this.#deps;
     const history = { log: source.changes.log, records: this.records };
     const named = withChanges(status, history, declaresChildren(setup.config));
-    return withUndone(named, history.records, source.pins.requestedRollback);
+    return withUndone(withSuspects(named, history), history.records, source.pins.requestedRollback);
   }
 
   restore(status: StackStatus | undefined): void {
@@ -385,7 +384,7 @@ export class RolloutRecorder {
     }
     const own = assessProgress(status, results, (each) => weighForRollout(each, records[0]?.watch));
     const family = { children: listChildren(), records };
-    const progress = assessFamilyProgress(this.#withFirstFailure(own, records), status, {
+    const progress = assessFamilyProgress(own, status, {
       ...family,
       records: this.withEarlierOfChildren(records),
     });
@@ -395,18 +394,6 @@ export class RolloutRecorder {
     // A rollout that has only now got its record must still pass its checks.
     const hasNewChecks = recordsToEnd !== records && recordsToEnd[0]?.watch?.checks !== undefined;
     return { records: recordsToEnd, progress: hasNewChecks ? undefined : progress };
-  }
-
-  /**
-   * Prefixes the cause with the commit that failed first. After `lockstep resume`, the newest
-   * commit may be unrelated to the failure.
-   */
-  #withFirstFailure(progress: RolloutProgress, records: Records): RolloutProgress {
-    if (progress.cause === undefined) return progress;
-    const first = findFirstFailedCommit(records, declaresChildren(this.#deps.setup.config));
-    if (first === undefined) return progress;
-    const cause = `the change of ${shortCommit(first)} failed again: ${progress.cause}`;
-    return { ...progress, cause };
   }
 
   /**

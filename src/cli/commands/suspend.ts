@@ -11,7 +11,7 @@ import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
-import { recordedCommit } from "../../core/report/documents/named-commit.ts";
+import { blamedCommit, recordedCommit } from "../../core/report/documents/named-commit.ts";
 import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
@@ -92,7 +92,7 @@ export async function resume(
     const records = parseRollouts(content.rollouts);
     const { from, to } = ownRollback;
     const kept = content.keptRollbacks;
-    const [toChange, fromChange] = [recordedCommit(records, to), recordedCommit(records, from)];
+    const [toChange, fromChange] = [recordedCommit(records, to), blamedCommit(records, from)];
     const undoneRollout = records.find(
       ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
     );

@@ -5,7 +5,12 @@ import type {
   ListedRollout,
   StackHistory,
 } from "../../core/report/documents/history-document.ts";
-import { changeOf, describeCommit, nameRollout } from "../../core/report/documents/named-commit.ts";
+import {
+  describeCommit,
+  headlineOf,
+  listNotableBlame,
+  nameRollout,
+} from "../../core/report/documents/named-commit.ts";
 import {
   authorOf,
   describeDuration,
@@ -52,7 +57,7 @@ function listSummary({ lastGood, name, rollouts }: StackHistory, nowMs: number):
   if (newest === undefined) return [[title, ": no rollout is recorded yet"]];
   function describe(label: string, rollout: ListedRollout): readonly Line[] {
     const { end, outcome, start } = rollout;
-    const { commit, subject } = changeOf(rollout);
+    const { commit, subject } = headlineOf(rollout);
     const url = rollout.url?.replace(rollout.commit, commit);
     const age = durationText(nowMs - Date.parse(end ?? start));
     return [
@@ -120,7 +125,7 @@ function cellsOf(rollout: ListedRollout): readonly string[] {
     describeDuration(rollout),
     nameRollout(rollout),
     truncate(authorOf(rollout), AUTHOR_LENGTH_MAX),
-    changeOf(rollout).subject,
+    headlineOf(rollout).subject,
   ];
 }
 
@@ -137,11 +142,12 @@ function listDetails(rollout: ListedRollout): readonly Line[] {
   const changes = truncateList(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
   const lines: readonly (Line | false)[] = [
     requestedBy.length > AUTHOR_LENGTH_MAX && [`requested by: ${requestedBy}`],
-    ...(rollout.change?.earlier ?? []).map((each): Line => [`with ${describeCommit(each)}`]),
+    ...(headlineOf(rollout).earlier ?? []).map((each): Line => [`with ${describeCommit(each)}`]),
     rollout.change?.incomplete === true && ["may include changes of earlier commits"],
     reason !== "" && [`reason: ${reason}`],
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],
+    ...listNotableBlame(rollout).map((each): Line => [`blamed: ${describeCommit(each)}`]),
     ...describeWouldBeRollback(rollout).map((text): Line => [text]),
     held.length > 0 && [{ text: "held", tone: "wait" }, `: ${truncateList(held).join(", ")}`],
     outcome === "failed" && compareUrl !== undefined && [`changes: ${compareUrl}`],

@@ -2,11 +2,12 @@ import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { describeActor } from "../../core/report/documents/actions.ts";
-import { changeOf } from "../../core/report/documents/named-commit.ts";
+import { headlineOf, listNotableBlame } from "../../core/report/documents/named-commit.ts";
 import {
   HELD_STACK_PREFIX,
   type RolloutRecord,
 } from "../../core/report/documents/rollout-record.ts";
+import type { CommitSummary } from "../../core/report/documents/stack-change.ts";
 import { findApproval } from "../../core/report/history/approvals.ts";
 import { LISTED_MAX as RECORDED_MAX } from "../../core/report/history/transitions.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
@@ -101,7 +102,7 @@ export function renderRollouts(context: StackContext): PageNode {
 function renderEntry(entry: Entry, context: StackContext): PageNode {
   const { record, next, isLastGood } = entry;
   const { cause, held = [], number, outcome, start, trigger } = record;
-  const { commit, earlier = [], subject } = changeOf(record);
+  const { commit, earlier = [], subject } = headlineOf(record);
   const isRollback = trigger === "rollback";
   const style: IconStyle =
     isRollback && outcome === "succeeded" ? { iconName: "undo", tone: "held" } : STYLES[outcome];
@@ -120,16 +121,8 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
       ),
     ),
     renderFacts(entry, context.stack),
-    earlier.map((each) =>
-      html.p(
-        joinWithSpaces(
-          "With",
-          commitLink(each.commit),
-          each.subject,
-          each.author && `by ${each.author}`,
-        ),
-      ),
-    ),
+    earlier.map((each) => renderCommit("With", each)),
+    listNotableBlame(record).map((each) => renderCommit("Blamed:", each)),
     cause !== undefined &&
       !isInHead(cause, context) &&
       html.p({ class: "rollout-cause" }, sentence(cause)),
@@ -138,6 +131,10 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
     renderHeldObjects(held, context),
     renderVersions(record, context),
   );
+}
+
+function renderCommit(label: string, { author, commit, subject }: CommitSummary): PageNode {
+  return html.p(joinWithSpaces(label, commitLink(commit), subject, author && `by ${author}`));
 }
 
 function isInHead(text: string, { failures }: StackContext): boolean {

@@ -5,7 +5,11 @@ import {
 } from "../../../core/plan/inventory/rollback-target.ts";
 import { describeDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
 import {
+  blamedCommit,
   changeOf,
+  headlineOf,
+  listNotableBlame,
+  nameCandidates,
   nameRollout,
   recordedCommit,
 } from "../../../core/report/documents/named-commit.ts";
@@ -43,7 +47,7 @@ export function describeChoice(
   const undone = choice.kind === "chosen" ? choice.undone : [];
   const [toChange, fromChange] = [
     recordedCommit(records, rollback.to),
-    recordedCommit(records, rollback.from),
+    blamedCommit(records, rollback.from),
   ];
   return {
     name,
@@ -173,7 +177,7 @@ function explainKept({ keptForData, keptVersions, name }: RollbackDocument): str
 }
 
 function describeRollout(record: RolloutRecord, { nowMs }: View): string {
-  const { author, commit, subject } = changeOf(record);
+  const { author, commit, subject } = headlineOf(record);
   const age = ageText(record.start, nowMs);
   const details = [author, age && `${age} ago`, describeOutcome(record)].filter(
     (each) => each !== "",
@@ -254,9 +258,11 @@ function adviseOnDependents(stacks: readonly StackStatus[]): readonly Line[] {
     : [[`  ${dependent.to} depends on the newer version; roll back its stack too`]];
 }
 
-/** A range, because one rollout may bring several commits. Its ends are those that the history shows. */
+/** The commits to blame, or else a range whose ends are those that the history shows. */
 function describeCause({ rollback, target, undone }: RollbackDocument): string {
   const [newest] = undone;
+  const blamed = newest ? listNotableBlame(newest) : [];
+  if (blamed.length > 0) return `commit ${nameCandidates(blamed)}`;
   if (newest?.childrenOnly === true) return `the children's changes up to ${nameRollout(newest)}`;
   const to = target ? changeOf(target).commit : (rollback.toChange ?? rollback.to);
   const from = rollback.fromChange ?? recordedCommit(undone, rollback.from);

@@ -9,6 +9,7 @@ import { AgentError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText, durationText, shortCommit } from "../../../core/model/base/text.ts";
 import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
+import { nameCandidates } from "../../../core/report/documents/named-commit.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { isStackOff } from "../../../core/report/documents/status-predicates.ts";
 import {
@@ -243,5 +244,6 @@ function describeUnfinished(status: StackStatus, hasFailed: boolean): string {
   if (check !== undefined) {
     return `is not rolled out: the check ${explainCheck(check, createObjectNamer(status))}`;
   }
-  return hasFailed ? "failed to roll out" : "did not finish rolling out in time";
+  const text = hasFailed ? "failed to roll out" : "did not finish rolling out in time";
+  return status.suspects ? `${text}: it is stalled at ${nameCandidates(status.suspects)}` : text;
 }

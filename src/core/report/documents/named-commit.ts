@@ -8,7 +8,9 @@ import type { StackStatus } from "./status-document.ts";
 
 export type ChangedStack = Pick<StackStatus, "change" | "ownChange" | "revision" | "tipChange">;
 
-type Rollout = Pick<RolloutRecord, "author" | "change" | "commit" | "subject">;
+type Rollout = Pick<RolloutRecord, "author" | "blamed" | "change" | "commit" | "subject">;
+
+const CANDIDATES_MAX = 3;
 
 /** The change that the stack has at its revision or its tip. */
 export function findChange(stack: ChangedStack, at = stack.revision): StackChange | undefined {
@@ -38,20 +40,52 @@ export function nameOwnChange(stack: ChangedStack): string {
   return ownChange?.through === revision ? nameCommit(ownChange) : nameChange(stack);
 }
 
+/** For a text about a failure of a stack's own objects. */
+export function nameFailingChange(stack: ChangedStack & Pick<StackStatus, "suspects">): string {
+  const { change, ownChange = change, suspects = [] } = stack;
+  const [first, second] = suspects;
+  // The stack's change may be a range.
+  const isOwnChange = first === undefined || (!second && first.commit === ownChange?.commit);
+  return isOwnChange ? nameOwnChange(stack) : nameCandidates(suspects);
+}
+
+/** `1a2b3c4`, or `1a2b3c4 or 5d6e7f8` if either may be the cause. */
+export function nameCandidates(commits: readonly Pick<CommitSummary, "commit">[]): string {
+  const names = commits.slice(0, CANDIDATES_MAX).map(({ commit }) => shortCommit(commit));
+  const more = commits.length - names.length;
+  return [...names, ...(more > 0 ? [`${more} more`] : [])].join(" or ");
+}
+
 /** The change that a rollout brought. */
 export function changeOf({ author, change, commit, subject }: Rollout): StackChange {
   return change ?? { commit, subject, author };
 }
 
 /** The change that made a rollout fail, which may be an earlier one than it brought. */
-export function blamedChangeOf(rollout: Rollout & Pick<RolloutRecord, "blamed">): StackChange {
+export function blamedChangeOf(rollout: Rollout): StackChange {
   const own = changeOf(rollout);
   const [first = own] = rollout.blamed ?? [];
   return first.commit === own.commit ? own : first;
 }
 
+/** The change that a rollout brought, as texts show it: one of its commits that made it fail comes first. */
+export function headlineOf(rollout: Rollout): StackChange {
+  const { earlier = [], incomplete, ...newest } = changeOf(rollout);
+  const first = earlier.find(({ commit }) => commit === rollout.blamed?.[0]?.commit);
+  if (first === undefined) return changeOf(rollout);
+  const others = [newest, ...earlier.filter((each) => each !== first)];
+  return { ...first, earlier: others, ...(incomplete && { incomplete }) };
+}
+
+/** The commits to blame for a rollout's failure, unless that goes without saying. */
+export function listNotableBlame(rollout: Rollout): readonly CommitSummary[] {
+  const { commit, earlier } = changeOf(rollout);
+  const { blamed = [] } = rollout;
+  return earlier === undefined && blamed.every((each) => each.commit === commit) ? [] : blamed;
+}
+
 export function nameRollout(rollout: Rollout): string {
-  return nameCommit(changeOf(rollout));
+  return nameCommit(headlineOf(rollout));
 }
 
 /** The change that was rolled out at a commit, if a record still has it. */
@@ -72,6 +106,12 @@ export function describeCommit(change: CommitSummary): string {
 /** The commit that changed the stack in the rollout at a commit, or else that commit. */
 export function recordedCommit(records: readonly Rollout[], at: string): string {
   return findRecordedChange(records, at)?.commit ?? at;
+}
+
+/** Like `recordedCommit`, but the commit to blame if that rollout has failed. */
+export function blamedCommit(records: readonly Rollout[], at: string): string {
+  const record = records.find(({ commit }) => commit === at);
+  return record ? blamedChangeOf(record).commit : at;
 }
 
 /** The status of a stack that is in sync, as it reads at another commit with the same content. */

@@ -77,7 +77,7 @@ export const notificationSchema = z.object({
 export type Notification = Readonly<z.output<typeof notificationSchema>>;
 
 /** A notification without the fields that the notifier fills in. `commit` defaults to the active revision. */
-export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject" | "change"> & {
+export type Change = Omit<Notification, "time" | "stack" | "commit" | "subject"> & {
   readonly commit?: string;
 };
 

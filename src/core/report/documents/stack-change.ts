@@ -38,6 +38,8 @@ export const changeFields = {
   ownChange: trackedChangeSchema.exactOptional(),
   /** The same as `change`, up to a `tip` that is held or rejected. */
   tipChange: trackedChangeSchema.exactOptional(),
+  /** The commits that changed what is stalled or fails its check, the likeliest cause first. Bounded. */
+  suspects: z.array(commitSummarySchema).exactOptional(),
   /** During a rollback: the change that it took back, if the history has it. */
   undone: commitSummarySchema
     .extend({

@@ -1,7 +1,12 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { numberAt, parseJson } from "../../model/object/json.ts";
 import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
-import { changeOf, describeCommit, nameRollout } from "../documents/named-commit.ts";
+import {
+  describeCommit,
+  headlineOf,
+  listNotableBlame,
+  nameRollout,
+} from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
@@ -160,7 +165,7 @@ function renderHeader({ cluster, stack }: HistoryLocation, number: number): stri
 
 function renderRow(record: RolloutRecord, links: LinkedStack): string {
   const { cause, held = [], number, reason, start, versions } = record;
-  const { commit, earlier = [], subject } = changeOf(record);
+  const { commit, earlier = [], subject } = headlineOf(record);
   const url = commitUrl(links, commit);
   const name = markdownCode(shortCommit(commit));
   const duration = record.failedLate === true ? "" : describeDuration(record);
@@ -170,6 +175,7 @@ function renderRow(record: RolloutRecord, links: LinkedStack): string {
     ...versions.map((each) => markdownCode(`${each.id} ${describeVersionChange(each)}`)),
     ...(reason === undefined ? [] : [`reason: ${markdownCode(reason)}`]),
     ...(cause === undefined ? [] : [`cause: ${markdownCode(cause)}`]),
+    ...listNotableBlame(record).map((each) => `blamed: ${markdownCode(describeCommit(each))}`),
     ...(held.length === 0 ? [] : [`held: ${markdownCode(held.join(", "))}`]),
     ...listRolloutNotes(record, undefined),
   ];

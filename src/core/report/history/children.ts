@@ -1,3 +1,4 @@
+import type { ChangeLog } from "../../changes/log.ts";
 import {
   HELD_STACK_PREFIX,
   isGoodRollout,
@@ -29,6 +30,7 @@ export interface ChildRollout {
   readonly changedBy: string | undefined;
   /** Newest first. */
   readonly records: readonly RolloutRecord[];
+  readonly log?: ChangeLog | undefined;
   readonly parentRecords: readonly RolloutRecord[];
   /** Empty if it has its own source. */
   readonly children: readonly ChildRollout[];

@@ -1,19 +1,42 @@
+import { listCommitsOf, listSuspects, withoutRepeats } from "../../changes/authors.ts";
+import { isMadeBy, mayChange } from "../../changes/log.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
+import type { CommitSummary } from "../documents/stack-change.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { assess } from "../verdict/assessment.ts";
+import type { ChildRollout } from "./children.ts";
 
 type Records = readonly RolloutRecord[];
+
+export type StackRollouts = Pick<ChildRollout, "hasOwnSource" | "log" | "records">;
+
+interface JudgedStatus {
+  readonly status: StackStatus;
+  /** The other commits whose failures were left out. */
+  readonly stillFailing: readonly CommitSummary[];
+}
+
+/** A stack's status as far as a commit answers for it. */
+export function judgeCommit(
+  commit: string,
+  status: StackStatus,
+  rollouts: StackRollouts,
+): JudgedStatus {
+  // The record does not advance in these states.
+  const isJudged = status.suspended === undefined && status.otherAgent === undefined;
+  if (!isJudged) return { status, stillFailing: [] };
+  const own = withoutUnblamed(status, rollouts.records);
+  return withoutFailuresOfOthers(commit, status, rollouts) ?? { status: own, stillFailing: [] };
+}
 
 /**
  * The status as far as the newest rollout answers for it. If that has succeeded, an object that is stalled or
  * replacing its pods is left out. While it is in progress, such an object has not failed it.
  */
-export function withoutUnblamed(status: StackStatus, [newest]: Records): StackStatus {
+function withoutUnblamed(status: StackStatus, [newest]: Records): StackStatus {
   const isOpen = newest?.outcome === "in-progress";
-  // The record does not advance in these states.
-  const isJudged = status.suspended === undefined && status.otherAgent === undefined;
-  if (!isJudged || !(isOpen || isGoodRollout(newest))) return status;
+  if (!isOpen && !isGoodRollout(newest)) return status;
   const unready = new Set<ObjectStatus>(
     withoutReady(status.objects).filter(
       ({ blockers, mode, phase }) =>
@@ -27,14 +50,78 @@ export function withoutUnblamed(status: StackStatus, [newest]: Records): StackSt
   const objects = status.objects.map(
     (each): ObjectStatus => (unready.has(each) ? { ...each, phase } : each),
   );
-  const { rollout, ...judged } = { ...status, objects };
-  return rollout === undefined ? judged : { ...judged, rollout: assess(judged).rollout };
+  return reassess({ ...status, objects });
+}
+
+/**
+ * Leaves out the objects that have failed the newest rollout, and what waits for them. `undefined` unless
+ * other commits are to blame for each of them, and the commit has changed none.
+ */
+function withoutFailuresOfOthers(
+  commit: string,
+  status: StackStatus,
+  { hasOwnSource, log, records }: StackRollouts,
+): JudgedStatus | undefined {
+  const failed = listFailedIds(records);
+  if (hasOwnSource === true || log === undefined || failed.length === 0) return undefined;
+  const suspects = failed.map((id) => listSuspects([id], { log, records }));
+  const stillFailing = withoutRepeats(suspects.flat());
+  const held = withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0);
+  const ids = new Set([...failed, ...held.map(({ id }) => id)]);
+  const own = log.changes.filter((each) => isMadeBy(each, commit));
+  function isChanged(id: string): boolean {
+    return own.some((each) => mayChange(each, id));
+  }
+  const isSuspect = suspects.some((it) => it.length === 0 || includesCommit(it, commit));
+  if (isSuspect || ids.values().some(isChanged)) return undefined;
+  const objects = status.objects.map(
+    (each): ObjectStatus => (ids.has(each.id) ? { ...each, phase: "Ready", blockers: [] } : each),
+  );
+  const refusals = status.refusals.filter(({ id }) => !ids.has(id));
+  const orphans = status.orphans.filter(({ id }) => isChanged(id));
+  return { status: reassess({ ...status, objects, orphans, refusals }), stillFailing };
+}
+
+function reassess({ rollout, ...status }: StackStatus): StackStatus {
+  return rollout === undefined ? status : { ...status, rollout: assess(status).rollout };
+}
+
+function listFailedIds([newest]: Records): readonly string[] {
+  const hasFailed = newest?.outcome === "failed" && newest.trigger !== "rollback";
+  return hasFailed ? (newest.stalls ?? []).map(({ id }) => id) : [];
+}
+
+function includesCommit(commits: readonly { commit: string }[], commit: string): boolean {
+  return commits.some((each) => each.commit === commit);
+}
+
+/** Why each commit has failed that is to blame for a stack's last release. One may fail after another. */
+export function listFailedCommits({
+  hasOwnSource,
+  log,
+  records,
+}: StackRollouts): readonly { readonly commit: string; readonly cause: string }[] {
+  const release = records.find(({ trigger }) => trigger !== "rollback");
+  if (hasOwnSource === true || release?.outcome !== "failed" || release.observed) return [];
+  const { blamed = [], cause = "", stalls = [] } = release;
+  const later = (release === records[0] ? stalls : []).flatMap(({ id, message, reason }) =>
+    listSuspects([id], { log, records })
+      .filter(({ commit }) => !includesCommit(blamed, commit))
+      .map(({ commit }) => ({ commit, cause: `${id}: ${message || reason}` })),
+  );
+  return [...blamed.map(({ commit }) => ({ commit, cause })), ...later];
+}
+
+/** The rollouts that brought a commit, newest first. */
+export function listRolloutsOf(commit: string, records: Records): Records {
+  return records.filter((it) => it.commit === commit || includesCommit(listCommitsOf(it), commit));
 }
 
 /** The newest rollout of a commit, if that commit's change has failed after it had succeeded. */
 export function findLateFailureOf(commit: string, records: Records): RolloutRecord | undefined {
-  const own = records.filter((each) => each.commit === commit);
+  const own = listRolloutsOf(commit, records);
+  const failed = own.filter((it) => it.failedLate && includesCommit(it.blamed ?? [it], commit));
   // A new chart version or variable is not the commit's fault.
-  const isCommitBlamed = own.some(({ failedLate, trigger }) => failedLate && trigger === "commit");
-  return isCommitBlamed && own[0]?.failedLate === true ? own[0] : undefined;
+  const isCommitBlamed = failed.some(({ trigger }) => trigger === "commit");
+  return isCommitBlamed && failed[0] === own[0] ? own[0] : undefined;
 }

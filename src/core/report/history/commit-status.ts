@@ -1,8 +1,10 @@
+import { withoutRepeats } from "../../changes/authors.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, listText, shortCommit, truncate } from "../../model/base/text.ts";
 import type { ChildrenStatus } from "../documents/children-status.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { nameCandidates } from "../documents/named-commit.ts";
+import type { CommitSummary } from "../documents/stack-change.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isTipRejected } from "../documents/status-predicates.ts";
 import { findWaitingCommit, nameAwaitedFix } from "../messages/awaited-fix.ts";
@@ -11,10 +13,15 @@ import { nameChild } from "../messages/child-names.ts";
 import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
 import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
-import { type ChildState, childStateOf, summarizeChildren } from "../status/children.ts";
+import { childStateOf, summarizeChildren } from "../status/children.ts";
 import { assess } from "../verdict/assessment.ts";
 import { type ChildRollout, changesOwnObjects, findChangedDescendants } from "./children.ts";
-import { findLateFailureOf, withoutUnblamed } from "./commit-blame.ts";
+import {
+  findLateFailureOf,
+  judgeCommit,
+  listRolloutsOf,
+  type StackRollouts,
+} from "./commit-blame.ts";
 
 /** Forges cut a description short, and the cause follows the names of the children. */
 const NAMES_MAX = 3;
@@ -32,6 +39,8 @@ export interface CommitState {
   readonly awaited?: { readonly isOwnChanged: boolean; readonly children: readonly string[] };
 }
 
+export type FamilyRollouts = Pick<ChildRollout, "children" | "log" | "records">;
+
 type Verdict = Omit<CommitState, "commit" | "description"> & { readonly text: string };
 
 /**
@@ -40,17 +49,17 @@ type Verdict = Omit<CommitState, "commit" | "description"> & { readonly text: st
  *
  * @param lengthMax The length limit of a description, in UTF-16 units.
  * @param changed The descendants that the active commit changes. By default, all children count.
- * @param records The stack's rollouts. Without them, every stall counts against the active commit.
+ * @param rollouts Without any, every stall counts against the active commit.
  */
 export function describeCommitStatuses(
   stack: StackStatus,
   lengthMax: number,
   changed?: readonly ChildRollout[],
-  records: readonly RolloutRecord[] = [],
+  rollouts: StackRollouts = { records: [] },
 ): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
-  if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed, records));
+  if (revision !== "") verdicts.set(revision, describeCommit(stack, revision, changed, rollouts));
   if (rollback !== undefined) {
     const reason = rollback.reason === "" ? "" : `: ${rollback.reason}`;
     const target = shortCommit(rollback.toChange ?? rollback.to);
@@ -73,15 +82,19 @@ export function describeCommitStatuses(
 
 /**
  * The commit status of a commit that is no longer active, but whose changes still are.
- * @param options.children The descendants that it changes.
+ * @param rollouts.children The descendants that it changes.
  */
 export function describeEarlierCommit(
   stack: StackStatus,
   lengthMax: number,
   commit: string,
-  { children, records }: Pick<ChildRollout, "children" | "records">,
+  rollouts: FamilyRollouts,
 ): CommitState {
-  return toCommitState(commit, describeCommit(stack, commit, children, records), lengthMax);
+  return toCommitState(
+    commit,
+    describeCommit(stack, commit, rollouts.children, rollouts),
+    lengthMax,
+  );
 }
 
 /**
@@ -91,11 +104,11 @@ export function describeEarlierCommit(
 export function describeCommitOfChildren(
   stack: StackStatus,
   lengthMax: number,
-  { children, records }: Pick<ChildRollout, "children" | "records">,
+  { children, log, records }: FamilyRollouts,
 ): CommitState | undefined {
   const changed = findChangedDescendants(children, [stack.tip], records);
   if (changed.length === 0 || changed.some(({ status }) => status?.rollback)) return undefined;
-  return describeEarlierCommit(stack, lengthMax, stack.tip, { children: changed, records });
+  return describeEarlierCommit(stack, lengthMax, stack.tip, { children: changed, log, records });
 }
 
 /**
@@ -110,17 +123,24 @@ export function describeLateOutcome(
 ): CommitState | undefined {
   const failed = findLateFailureOf(commit, records);
   if (failed === undefined) {
-    const { failsInBoth, outcome, ruledOutBy } = records.find((it) => it.commit === commit) ?? {};
-    const hasRecovered =
-      postedDescription?.startsWith(LATE_FAILURE) === true &&
-      outcome === "succeeded" &&
-      (failsInBoth ?? ruledOutBy) === undefined;
-    const text = `rolled out ${shortCommit(commit)}; recovered from a failure`;
-    return hasRecovered ? toCommitState(commit, { state: "success", text }, lengthMax) : undefined;
+    const wasFailed = postedDescription?.startsWith(LATE_FAILURE) === true;
+    return wasFailed ? describeRecovery(commit, { records }, lengthMax) : undefined;
   }
   const isRolledBack = records[records.indexOf(failed) - 1]?.trigger === "rollback";
   const text = `${LATE_FAILURE}${isRolledBack ? ", and was rolled back" : ""}: ${failed.cause}`;
   return toCommitState(commit, { state: "failure", text }, lengthMax);
+}
+
+/** The commit status of a commit that has failed, if its rollout has succeeded after all. */
+export function describeRecovery(
+  commit: string,
+  { records }: StackRollouts,
+  lengthMax: number,
+): CommitState | undefined {
+  const [{ failsInBoth, outcome, ruledOutBy } = {}] = listRolloutsOf(commit, records);
+  if (outcome !== "succeeded" || (failsInBoth ?? ruledOutBy) !== undefined) return undefined;
+  const text = `rolled out ${shortCommit(commit)}; recovered from a failure`;
+  return toCommitState(commit, { state: "success", text }, lengthMax);
 }
 
 /** Judges a commit by the stacks that it changes, of which the parent may be one. */
@@ -128,10 +148,10 @@ function describeCommit(
   stack: StackStatus,
   commit: string,
   changed: readonly ChildRollout[] | undefined,
-  records: readonly RolloutRecord[],
+  rollouts: StackRollouts,
 ): Verdict {
   const { children } = stack;
-  const { isPruning, ...own } = describeOwnObjects(stack, commit, records);
+  const { isPruning, ...own } = describeOwnObjects(stack, commit, rollouts);
   if (children === undefined) return own;
   const isOwnChanged = changed === undefined || changesOwnObjects(stack, [commit]);
   const { rejected } = children;
@@ -140,7 +160,11 @@ function describeCommit(
     rejected.length > 0 && (isOwnChanged || changed.length === 0)
       ? ({ state: "failure", text: problemText(rejected) + noteOf(own) } as const)
       : (describeWaitInChild(commit, changed) ??
-        withChildren({ ...own, isPruning }, children, changed));
+        withChildren(
+          { ...own, isPruning },
+          children,
+          changed?.map((it) => judgeChild(commit, it)),
+        ));
   return { ...result, awaited: { isOwnChanged, children: changed?.map(({ name }) => name) ?? [] } };
 }
 
@@ -170,10 +194,10 @@ function noteOf({ state, text }: Verdict): string {
 function describeOwnObjects(
   stack: StackStatus,
   commit: string,
-  records: readonly RolloutRecord[],
+  rollouts: StackRollouts,
 ): Verdict & { readonly isPruning: boolean } {
   const ownStatus = statusOfRevision(stack);
-  const judgedStatus = withoutUnblamed(ownStatus, records);
+  const { status: judgedStatus, stillFailing } = judgeCommit(commit, ownStatus, rollouts);
   const verdict = assess(judgedStatus);
   const { commitStatus: state, hold } = verdict;
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
@@ -183,7 +207,8 @@ function describeOwnObjects(
   const isPruning = state === "pending" && verdict.rollout === "pruning" && !isPaused;
   const rolledOut = `rolled out ${shortCommit(commit)}`;
   const explanation = explainState(ownStatus, isPruning);
-  const unblamedNote = judgedStatus === ownStatus ? "" : `${rolledOut}; unrelated: `;
+  const unblamedNote =
+    judgedStatus === ownStatus ? "" : `${rolledOut}; ${noteFailing(stillFailing) || "unrelated: "}`;
   const text = isOnHold ? rolledOut : (state === "success" ? unblamedNote : "") + explanation;
   const isUnknown = isPaused || verdict.reasons.includes("Reconciling");
   if (state === "success" || isUnknown || changesOwnObjects(stack, [commit])) {
@@ -191,6 +216,10 @@ function describeOwnObjects(
   }
   const unchangedText = `${rolledOut}; unchanged ${stack.name}: ${text}`;
   return { state: "success", text: unchangedText, isPruning: false };
+}
+
+function noteFailing(commits: readonly CommitSummary[]): string {
+  return commits.length === 0 ? "" : `${nameCandidates(withoutRepeats(commits))} still fails: `;
 }
 
 /** Leaves out the children, newer commits, and errors of the whole stack, such as outages. */
@@ -220,7 +249,7 @@ function explainState(status: StackStatus, isPruning: boolean): string {
 function withChildren(
   { isPruning, ...own }: Verdict & { readonly isPruning: boolean },
   children: NonNullable<StackStatus["children"]>,
-  changed: readonly ChildRollout[] | undefined,
+  changed: readonly JudgedChild[] | undefined,
 ): Verdict {
   const { total, inSync, notInSync } = children;
   if (inSync === total) {
@@ -234,7 +263,8 @@ function withChildren(
     return { state: "failure", text: text + explainFailedChild(changed ?? []) };
   }
   if (own.state !== "success") return { ...own, text: text + noteOf(own) };
-  if (outcome === "success") return { state: "success", text: `rolled out; ${text}` };
+  const note = noteFailing(changed?.flatMap((each) => each.stillFailing) ?? []);
+  if (outcome === "success") return { state: "success", text: `rolled out; ${note}${text}` };
   return { state: "pending", text: outcome === "pruning" ? `waiting to prune; ${text}` : text };
 }
 
@@ -252,16 +282,28 @@ function judgeChildren(
   return pruning === undefined ? "success" : "pruning";
 }
 
-function summarizeChanged(changed: readonly ChildRollout[]): ChildrenStatus {
-  return summarizeChildren(changed.map(stateOf), []);
+type JudgedChild = ChildRollout & { readonly stillFailing: readonly CommitSummary[] };
+
+/** The child with its `state` as far as the commit answers for it. */
+function judgeChild(commit: string, child: ChildRollout): JudgedChild {
+  const { status, stillFailing = [] } =
+    (child.status && judgeCommit(commit, child.status, child)) ?? {};
+  const state = childStateOf(child.name, status);
+  return {
+    ...child,
+    state: { ...state, ...(child.isStopped && { isProgressing: false }) },
+    stillFailing,
+  };
 }
 
-function stateOf({ isStopped, name, records, status }: ChildRollout): ChildState {
-  const state = childStateOf(name, status && withoutUnblamed(status, records));
-  return { ...state, ...(isStopped && { isProgressing: false }) };
+function summarizeChanged(changed: readonly JudgedChild[]): ChildrenStatus {
+  return summarizeChildren(
+    changed.map(({ state }) => state),
+    [],
+  );
 }
 
-function explainFailedChild(changed: readonly ChildRollout[]): string {
+function explainFailedChild(changed: readonly JudgedChild[]): string {
   const unfinished = changed.filter(
     (each) => judgeChildren(summarizeChanged([each])) === "failure",
   );

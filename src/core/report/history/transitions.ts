@@ -233,24 +233,3 @@ export function toCauseLine(text: string, mask: Mask): string {
 function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
   return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
 }
-
-/**
- * Finds the earlier commit at which the newest rollout's `content` first failed. The search stops
- * at the last successful rollout other than a rollback. Use it only for a failure of the stack's
- * own objects, because `content` does not cover children.
- */
-export function findFirstFailedCommit(
-  [newest, ...earlier]: Records,
-  hasChildren: boolean,
-): string | undefined {
-  const lastGoodIndex = earlier.findIndex(
-    (each) => isGoodRollout(each) && each.trigger !== "rollback",
-  );
-  const first = earlier
-    .slice(0, lastGoodIndex === -1 ? undefined : lastGoodIndex)
-    .findLast(({ outcome, content = null }) => outcome === "failed" && content === newest?.content);
-  if (first === undefined || first.commit === newest?.commit) return undefined;
-  // If that commit changed none of the stack's own objects, a child may have caused its failure.
-  const changedOwnObjects = earlier[earlier.indexOf(first) + 1]?.content !== first.content;
-  return hasChildren && !changedOwnObjects ? undefined : (first.change ?? first).commit;
-}

@@ -1,6 +1,6 @@
 import { listCommitsOf } from "../../changes/authors.ts";
 import type { StoredRollback } from "../../plan/inventory/stored-rollback.ts";
-import { blamedChangeOf, changeOf } from "../documents/named-commit.ts";
+import { blamedCommit, recordedCommit } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 
@@ -19,8 +19,7 @@ export function withUndone(
     const at = rollback[end];
     // A parent that undoes only its children's release stays at its own revision.
     if (span && rollback.from === rollback.to) return span[end].commit;
-    const record = records.find((each) => each.commit === at);
-    const { commit } = (record && (end === "from" ? blamedChangeOf : changeOf)(record)) ?? {};
+    const commit = (end === "from" ? blamedCommit : recordedCommit)(records, at);
     return commit === at ? undefined : commit;
   });
   const undone = describeUndone(records, rollback.from, fromChange);

@@ -1,5 +1,7 @@
 import { countText, listText, shortCommit } from "../../model/base/text.ts";
 import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
+import { nameCandidates } from "../documents/named-commit.ts";
+import type { CommitSummary } from "../documents/stack-change.ts";
 import {
   markdownCode,
   markdownRow,
@@ -16,6 +18,10 @@ const DETAILED_STACKS_MAX = 3;
 /** A failed stack whose files a pull request restores. */
 export interface RevertedStack extends UnresolvedFailure {
   readonly stack: string;
+  /** The commits to blame, the likeliest first. */
+  readonly failed: readonly CommitSummary[];
+  /** Whether only the objects that they changed are restored. */
+  readonly isPartial: boolean;
   /** The last good commit. */
   readonly good: string;
   /** The commit that the cluster was rolled back to, if it was. */
@@ -44,7 +50,7 @@ export function describeRevertPullRequest(
   const [first, ...others] = stacks;
   const target =
     others.length === 0
-      ? `${first.stack} to ${shortCommit(first.good)}`
+      ? nameRevert(first)
       : `${first.stack} and ${countText(others.length, "other stack")}`;
   const title = `Revert ${target}: the rollout failed in cluster ${cluster}`;
   const blocks = [
@@ -68,8 +74,8 @@ export function describeRevertPullRequest(
     "Lockstep never merges this pull request. It closes it when the rollout recovers, for example after a commit that fixes the cause. If you close it, it stays closed.",
   ];
   const messageLines = stacks.map(
-    ({ stack, commit, good, stalled: [cause] }) =>
-      `${stack}: ${shortCommit(commit)} failed (${sanitizeForCommitMessage(cause?.reason ?? "Stalled")}); restore the files of ${shortCommit(good)}.`,
+    ({ stack, failed, good, isPartial, stalled: [cause] }) =>
+      `${stack}: ${nameCandidates(failed)} failed (${sanitizeForCommitMessage(cause?.reason ?? "Stalled")}); restore ${isPartial ? "what it changed to" : "the files of"} ${shortCommit(good)}.`,
   );
   return {
     title,
@@ -78,25 +84,38 @@ export function describeRevertPullRequest(
   };
 }
 
+function nameRevert({ failed, good, isPartial, stack }: RevertedStack): string {
+  const commits = failed.map(({ commit }) => shortCommit(commit));
+  return isPartial
+    ? `${listText(commits, DETAILED_STACKS_MAX)} in ${stack}`
+    : `${stack} to ${shortCommit(good)}`;
+}
+
 /** Summarizes one stack's failure. Commit ids are written in full, so that forges link them. */
-function summarize(failed: RevertedStack, cluster: string): string {
-  const { stack, commit, subject, author, good, rolledBackTo, noRollback } = failed;
-  const by = author === "" ? "" : ` by ${markdownCode(author)}`;
+function summarize(reverted: RevertedStack, cluster: string): string {
+  const { stack, failed, good, isPartial, rolledBackTo, noRollback } = reverted;
+  const label = failed.length > 1 ? "Suspected commit" : "Failed commit";
+  const scope = isPartial
+    ? `the objects that the ${label.toLowerCase()}${failed.length > 1 ? "s" : ""} changed`
+    : "the stack's files";
   const state =
     rolledBackTo === undefined
       ? `**not rolled back**, because ${noRollback ?? "the rollback was ended"}`
       : `**rolled back** to ${rolledBackTo}, and stays there until Git is fixed`;
   return [
-    `The rollout of **${stack}** failed in cluster **${cluster}**. Merge this to restore the stack's files to the last good commit.`,
+    `The rollout of **${stack}** failed in cluster **${cluster}**. Merge this to restore ${scope} to the last good commit.${isPartial ? " Other objects keep their changes." : ""}`,
     "",
-    `- Failed commit: ${commit} ${markdownCode(subject)}${by}`,
+    ...failed.map(
+      ({ author, commit, subject }) =>
+        `- ${label}: ${commit} ${markdownCode(subject)}${author && ` by ${markdownCode(author)}`}`,
+    ),
     `- Last good commit: ${good}`,
     `- Cluster: ${state}`,
   ].join("\n");
 }
 
 function warningsOf(failed: RevertedStack, includesStackName: boolean): string[] {
-  const { stack, downgrades = [], newData, secrets, startedHooks, startedJob } = failed;
+  const { stack, downgrades = [], newData, secrets = [], startedHooks, startedJob } = failed;
   const where = includesStackName ? ` in ${stack}` : "";
   const hooksWarning = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
   return [
@@ -104,7 +123,7 @@ function warningsOf(failed: RevertedStack, includesStackName: boolean): string[]
       ({ id, before, after }) =>
         `- **Merging downgrades a database.** ${markdownCode(id)} would go from ${markdownCode(before ?? "")} to ${markdownCode(after ?? "")}, which may be unable to read the newer data. To keep its version, edit this branch first.`,
     ),
-    ...(secrets === undefined
+    ...(secrets.length === 0
       ? []
       : [`- **Secrets go back to earlier values**, which may be revoked: ${listAsCode(secrets)}.`]),
     ...newData.map(

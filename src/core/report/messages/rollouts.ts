@@ -1,6 +1,6 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
-import { changeOf, nameRollout } from "../documents/named-commit.ts";
+import { headlineOf, nameRollout } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
@@ -13,7 +13,7 @@ export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord)
 /** Who caused a rollout. The author of a rollback's commit did not. */
 export function authorOf(record: RolloutRecord): string {
   const { observed, requestedBy = observed?.manager ?? "", trigger } = record;
-  return trigger === "rollback" ? requestedBy : changeOf(record).author;
+  return trigger === "rollback" ? requestedBy : headlineOf(record).author;
 }
 
 /** A warning for the approval of the first rollout after a rollback. Otherwise empty. */
@@ -94,7 +94,7 @@ export function findCommitRange(
 
 /** The pull request number in the subject of a GitHub or Gitea merge or squash commit. */
 export function pullRequestNumberOf(record: RolloutRecord): number | undefined {
-  const { subject } = changeOf(record);
+  const { subject } = headlineOf(record);
   const match = /^Merge pull request #(\d{1,9}) |\(#(\d{1,9})\)(?: from \S+ into \S+)?$/.exec(
     subject,
   );

@@ -4,7 +4,7 @@ import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
 import { countOnHold } from "../documents/children-status.ts";
-import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
+import { nameChange, nameFailingChange, nameOwnChange } from "../documents/named-commit.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
   findCondition,
@@ -132,7 +132,7 @@ function explainFailedCheck(stack: StackStatus): string | undefined {
   const check = findFailedCheck(stack);
   return (
     check &&
-    `failed at ${nameOwnChange(stack)} because the check ${explainCheck(check, createObjectNamer(stack))}`
+    `failed at ${nameFailingChange(stack)} because the check ${explainCheck(check, createObjectNamer(stack))}`
   );
 }
 
@@ -226,7 +226,7 @@ function explainStall(stack: StackStatus): string | undefined {
   if (first === undefined) return undefined;
   const others = more.length === 0 ? "" : ` (and ${more.length} more stalled)`;
   const failure = nameFailure(first, createObjectNamer(stack));
-  return withMode(`stalled at ${nameOwnChange(stack)} because ${failure}${others}`, stack);
+  return withMode(`stalled at ${nameFailingChange(stack)} because ${failure}${others}`, stack);
 }
 
 function explainErrors(stack: StackStatus): string | undefined {

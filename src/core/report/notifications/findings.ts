@@ -1,14 +1,15 @@
+import type { ChangeLog } from "../../changes/log.ts";
+import { withSuspects } from "../../changes/suspects.ts";
 import { isHotfixDrift } from "../../drift/drift.ts";
-import { countText, shortCommit } from "../../model/base/text.ts";
+import { countText } from "../../model/base/text.ts";
 import { describeStalls } from "../../release/response/advice.ts";
 import { isResolvedDrift } from "../documents/drift-entries.ts";
 import type { FaultStatus } from "../documents/judgement.ts";
-import { nameChange, nameOwnChange } from "../documents/named-commit.ts";
+import { nameChange, nameFailingChange } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
-import { findFirstFailedCommit } from "../history/transitions.ts";
 import { describeStall } from "../messages/blockers.ts";
 import { explainDriftWithoutValues, explainFight } from "../messages/drift.ts";
 import { describeValidationError } from "../messages/errors.ts";
@@ -27,6 +28,7 @@ export interface FindingsInput {
   readonly status: StackStatus;
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
+  readonly log?: ChangeLog | undefined;
   /** Whether `onFailure.rollback` is on. */
   readonly isAutomaticRollbackOn?: boolean;
   /** Why `onFailure.rollback` would not roll back the newest rollout. */
@@ -81,9 +83,11 @@ export function findUnreportedFindings(
   const stalls = withoutReady(status.objects).filter(
     (each) => isStalled(each) && markReported(`stall ${each.id} ${each.appliedRevision}`),
   );
+  const failingChange = status.suspects?.[0] ?? status.ownChange;
   const stall: Change = {
     event: "stalled",
-    summary: `${countText(stalls.length, "object")} stalled at commit ${nameOwnChange(status)}${mentionFirstFailedCommit(input)}`,
+    summary: `${countText(stalls.length, "object")} stalled at commit ${nameFailingChange(status)}`,
+    change: failingChange,
     details: [...stalls.map(describeStall), ...listOtherCauses(stalls, status)],
     next: adviseOnStall(input),
   };
@@ -117,7 +121,8 @@ export function findUnreportedFindings(
     hasFailedLate ? withLateFailure(stall, input.rollouts) : stall,
     {
       event: "stalled",
-      summary: `needs a person: commit ${nameOwnChange(status)} is still in doubt at the progress deadline`,
+      summary: `needs a person: commit ${nameFailingChange(status)} is still in doubt at the progress deadline`,
+      change: failingChange,
       details: doubts.map((each) => explainFault(each)),
       next: adviseAgainstRollback(status) ?? `lockstep status ${name}`,
     },
@@ -127,10 +132,10 @@ export function findUnreportedFindings(
 
 /** The status is from before the judgement of its pass, and a stall is reported only once. */
 function withBlame(input: FindingsInput): FindingsInput {
-  const { rollouts, status } = input;
+  const { log, rollouts, status } = input;
   if (rollouts[0]?.watch?.faults === undefined) return input;
   const stalls = describeStalls(status, rollouts, status.children !== undefined);
-  return { ...input, status: { ...status, ...stalls } };
+  return { ...input, status: withSuspects({ ...status, ...stalls }, { log, records: rollouts }) };
 }
 
 function listOtherCauses(stalls: readonly ObjectStatus[], { faults = [] }: StackStatus): string[] {
@@ -155,13 +160,6 @@ function doubtKey({ commit, id }: FaultStatus): string {
 /** An invalid child is given every commit, but only one that changes it is reported as rejected. */
 function rejectionKey({ lastChange, tip }: StackStatus): string {
   return `tip ${lastChange?.commit ?? tip}`;
-}
-
-function mentionFirstFailedCommit({ status, rollouts }: FindingsInput): string {
-  const firstFailedCommit = findFirstFailedCommit(rollouts, status.children !== undefined);
-  return firstFailedCommit === undefined || shortCommit(firstFailedCommit) === nameOwnChange(status)
-    ? ""
-    : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
 }
 
 function adviseOnStall(input: FindingsInput): string {

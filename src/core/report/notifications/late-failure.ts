@@ -1,4 +1,4 @@
-import { nameRollout } from "../documents/named-commit.ts";
+import { blamedChangeOf, nameCandidates, nameRollout } from "../documents/named-commit.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 
@@ -18,10 +18,12 @@ export function withLateFailure(stall: Change, records: Records): Change {
   const unaffectedIndex = records.findIndex(({ failedLate }) => failedLate !== true);
   const first = records.at(unaffectedIndex === -1 ? -1 : unaffectedIndex - 1);
   if (first === undefined) return stall;
+  const name = first.blamed ? nameCandidates(first.blamed) : nameRollout(first);
   return {
     ...stall,
     commit: first.commit,
-    summary: `commit ${nameRollout(first)} has failed after its rollout`,
+    change: blamedChangeOf(first),
+    summary: `commit ${name} has failed after its rollout`,
     details: stall.details.length > 0 ? stall.details : [records[0]?.cause ?? ""],
   };
 }

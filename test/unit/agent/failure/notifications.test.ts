@@ -156,9 +156,8 @@ test("a failure after `lockstep resume` names the commit that introduced the cha
   await agent.clock.advance(40_000);
   const stall = agent.notifications.findLast(({ event }) => event === "stalled");
   expect(stall?.summary).toContain(`stalled at commit ${failingCommit}`);
-  expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(
-    `the change of ${failingCommit}`,
-  );
+  const { blamed } = agent.stackOf("web")?.rollouts.records[0] ?? {};
+  expect(blamed).toMatchObject([{ commit: expect.stringContaining(failingCommit) }]);
 });
 
 test("a parent's rollback is not notified as recovered until its children have rolled back too", async () => {

@@ -128,7 +128,7 @@ test("a broken grandchild does not fail the release of its sibling", async () =>
 });
 
 test.each(["clusters/prod", "team"])(
-  "a stalled object in %s fails only the commits that change that parent's objects",
+  "a stalled object in %s fails only the commit that brought it",
   async (folder) => {
     const prod = await runProd(TEAM);
     const bad = await stall(prod, folder);
@@ -138,7 +138,7 @@ test.each(["clusters/prod", "team"])(
     const own = await prod.push({ [`${folder}/x.yaml`]: configMapText("x", "1") });
     expect(prod.records()[0]).toMatchObject({ commit: own, outcome: "failed" });
     const states = [bad, added, other, own].map((each) => [...new Set(prod.finalStatesOf(each))]);
-    expect(states).toEqual([["failure"], ["success"], ["success"], ["failure"]]);
+    expect(states).toEqual([["failure"], ["success"], ["success"], ["success"]]);
     expect(findLastGood(prod.records())?.commit).toBe(prod.firstCommit);
   },
 );
@@ -207,15 +207,16 @@ test("a rejected declaration fails no release of another child", async () => {
   expect(states).toEqual([["failure"], ["success"], ["failure"]]);
 });
 
-test("a parent's change that a window held belongs to the commit that deploys it", async () => {
+test("a parent's change that a window held fails its own commit, and not the one that deploys it", async () => {
   const windows = [{ kind: "deny", schedule: "20 0 * * *", duration: "1m" }];
   const prod = await runProd({}, { windows });
   await prod.clock.advance(20 * 60_000 - prod.clock.now());
-  await prod.push({ "clusters/prod/job.yaml": JOB });
+  const bad = await prod.push({ "clusters/prod/job.yaml": JOB });
   const commit = await prod.push(release("mail", "2"));
   await prod.clock.advance(60_000);
   await prod.endJob("Failed");
-  expect(prod.finalStatesOf(commit)).toEqual(["failure"]);
+  expect(prod.finalStatesOf(bad).at(-1)).toBe("failure");
+  expect(prod.finalStatesOf(commit)).toEqual(["success"]);
 });
 
 test("onFailure still rolls back a parent that stalls after the release of a child", async () => {

@@ -273,26 +273,6 @@ test("a hot-fix that was stored without its expiry is not announced again", () =
   expect(changes.next(viewOf(withHotfix({})), [])).toEqual([]);
 });
 
-test.each([
-  ["changed the parent's objects", "old", ", which still has the change of first"],
-  ["changed only a child", "new", ""],
-])(
-  "a parent's stall names the first failed commit only if it changed the parent's objects (it %s)",
-  (_, goodContent, mention) => {
-    // Newest first. `content` is a digest of the parent's own manifests.
-    const rollouts = [
-      { commit: "a", outcome: "failed", content: "new" },
-      { commit: "good", outcome: "succeeded", content: goodContent, trigger: "rollback" },
-      { commit: "first", outcome: "failed", content: "new" },
-      { commit: "good", outcome: "succeeded", content: goodContent },
-    ];
-    const view = { ...viewOf({ ...STALLED, children: { rejected: [] } }), rollouts };
-    expect(createStateChanges().next(view, [])[0].summary).toBe(
-      `1 object stalled at commit a${mention}`,
-    );
-  },
-);
-
 test.each(["{", "[]", '{"outbox":[{"event":"nope"}]}'])(
   "the malformed stored state %s is ignored",
   (text) => {

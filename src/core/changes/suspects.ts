@@ -1,0 +1,16 @@
+import { BLAMED_MAX } from "../report/documents/rollout-record.ts";
+import type { StackStatus } from "../report/documents/status-document.ts";
+import { withoutReady } from "../report/documents/status-predicates.ts";
+import { listSuspects } from "./authors.ts";
+import type { History } from "./status-fields.ts";
+
+/** Names the commits behind a stack's stalls and failed checks. It need not wait for the rollout to fail. */
+export function withSuspects(
+  { suspects: _, ...status }: StackStatus,
+  history: History,
+): StackStatus {
+  const stalled = withoutReady(status.objects).filter(({ phase }) => phase === "Stalled");
+  const ids = [...stalled, ...(status.faults ?? [])].map(({ id }) => id);
+  const suspects = listSuspects([...new Set(ids)].slice(0, BLAMED_MAX), history);
+  return suspects.length === 0 ? status : { ...status, suspects: suspects.slice(0, BLAMED_MAX) };
+}
