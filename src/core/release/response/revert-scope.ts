@@ -6,7 +6,7 @@ import { changeOf } from "../../report/documents/named-commit.ts";
 import type { CommitSummary } from "../../report/documents/stack-change.ts";
 
 /** What the revert of a failure is about. */
-export interface RevertScope {
+export interface FailureScope {
   /** The commits to blame since the last good one, the likeliest first. If none is known, that of the rollout. */
   readonly failed: readonly CommitSummary[];
   /** The ids of the objects that they changed. Absent if those are unknown, or no other commit has a change to keep. */
@@ -16,7 +16,7 @@ export interface RevertScope {
 export function findRevertScope(
   failure: UnresolvedFailure,
   { log, records }: History,
-): RevertScope {
+): FailureScope {
   const upTo = records.filter(({ number }) => number <= failure.number);
   const count = upTo.findIndex((it) => it.commit === failure.good && it.trigger !== "rollback");
   const undone = upTo.slice(0, count < 0 ? 1 : count).filter((it) => it.trigger !== "rollback");

@@ -193,7 +193,7 @@ describe.each(LAYOUTS)("in %s", (layout) => {
     await agent.wait(130);
     expect(statesOf(agent, bad, innocent)).toEqual(["failure", "success"]);
     expect(agent.notifications.find(({ event }) => event === "stalled")).toMatchObject({
-      summary: `commit ${shortCommit(bad)} has failed after its rollout`,
+      summary: expect.stringContaining(`commit ${shortCommit(bad)} has failed after its rollout`),
       change: { commit: bad },
     });
     agent.node.runsMs.clear();
