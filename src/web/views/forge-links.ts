@@ -20,12 +20,12 @@ export function commitLink(commit: string, text = shortCommit(commit)): PageNode
 /** A sentence about a stack, in which the ids of its commits are links. */
 export function linkCommits(
   sentence: string,
-  { change, ownChange, revision, rollback, tip, tipChange }: StackStatus,
+  { change, ownChange, revision, rollback, suspects = [], tip, tipChange }: StackStatus,
 ): ElementContent {
   const commits = [
     revision,
     tip,
-    ...[change, ownChange, tipChange].map((each) => each?.commit),
+    ...[change, ownChange, tipChange, ...suspects].map((each) => each?.commit),
     ...(rollback ? [rollback.from, rollback.to, rollback.fromChange, rollback.toChange] : []),
   ];
   return sentence.split(/(?<![\w:/-])([0-9a-f]{7})(?![\w-])/).map((part) => {

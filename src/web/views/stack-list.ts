@@ -1,6 +1,6 @@
 import { Memos } from "../../core/model/base/memoize.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
-import { changeOf, changingCommit } from "../../core/report/documents/named-commit.ts";
+import { changingCommit, headlineOf } from "../../core/report/documents/named-commit.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { findNextStep } from "../../core/report/steps/next-step.ts";
@@ -89,7 +89,7 @@ function renderRow(
   const { name } = stack.status;
   const [namespace, ...others] = traitsOf(stack).namespaces;
   const rollout = findLastRollout(stack);
-  const change = rollout && changeOf(rollout);
+  const change = rollout && headlineOf(rollout);
   const commit = change?.commit ?? changingCommit(stack.status);
   const link = commit !== "" && commitLink(commit);
   return html.tr(

@@ -1,6 +1,11 @@
 import { describeRef } from "../../core/config/git/ref.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
-import { changeOf, changingCommit, findChange } from "../../core/report/documents/named-commit.ts";
+import {
+  changeOf,
+  changingCommit,
+  findChange,
+  headlineOf,
+} from "../../core/report/documents/named-commit.ts";
 import type { StackChange } from "../../core/report/documents/stack-change.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
@@ -101,7 +106,7 @@ function listFacts(stack: PageStack): readonly ElementContent[] {
     tip !== revision &&
       tip !== "" &&
       fact("Latest", commitLink(changingCommit(status, tip)), " (not active)"),
-    rollout && fact("Last rollout", renderRolloutAge(rollout), renderSubject(changeOf(rollout))),
+    rollout && fact("Last rollout", renderRolloutAge(rollout), renderSubject(headlineOf(rollout))),
     status.chart && fact("Chart", describeChart(status.chart)),
     ...(status.unpinned ?? []).map((each) => fact("Input", describeChart(each))),
     status.helmRevision !== undefined && fact("Helm revision", String(status.helmRevision)),

@@ -1,7 +1,6 @@
-import { listCommitsOf, listSuspects, withoutRepeats } from "../../changes/authors.ts";
+import { listCommitsOf, listSuspects } from "../../changes/authors.ts";
 import { isMadeBy, mayChange } from "../../changes/log.ts";
 import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { CommitSummary } from "../documents/stack-change.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { assess } from "../verdict/assessment.ts";
@@ -11,23 +10,18 @@ type Records = readonly RolloutRecord[];
 
 export type StackRollouts = Pick<ChildRollout, "hasOwnSource" | "log" | "records">;
 
-interface JudgedStatus {
-  readonly status: StackStatus;
-  /** The other commits whose failures were left out. */
-  readonly stillFailing: readonly CommitSummary[];
-}
-
 /** A stack's status as far as a commit answers for it. */
 export function judgeCommit(
   commit: string,
   status: StackStatus,
   rollouts: StackRollouts,
-): JudgedStatus {
+): StackStatus {
   // The record does not advance in these states.
   const isJudged = status.suspended === undefined && status.otherAgent === undefined;
-  if (!isJudged) return { status, stillFailing: [] };
-  const own = withoutUnblamed(status, rollouts.records);
-  return withoutFailuresOfOthers(commit, status, rollouts) ?? { status: own, stillFailing: [] };
+  if (!isJudged) return status;
+  return (
+    withoutFailuresOfOthers(commit, status, rollouts) ?? withoutUnblamed(status, rollouts.records)
+  );
 }
 
 /**
@@ -61,11 +55,10 @@ function withoutFailuresOfOthers(
   commit: string,
   status: StackStatus,
   { hasOwnSource, log, records }: StackRollouts,
-): JudgedStatus | undefined {
+): StackStatus | undefined {
   const failed = listFailedIds(records);
   if (hasOwnSource === true || log === undefined || failed.length === 0) return undefined;
   const suspects = failed.map((id) => listSuspects([id], { log, records }));
-  const stillFailing = withoutRepeats(suspects.flat());
   const held = withoutReady(status.objects).filter(({ blockers }) => blockers.length > 0);
   const ids = new Set([...failed, ...held.map(({ id }) => id)]);
   const own = log.changes.filter((each) => isMadeBy(each, commit));
@@ -79,7 +72,7 @@ function withoutFailuresOfOthers(
   );
   const refusals = status.refusals.filter(({ id }) => !ids.has(id));
   const orphans = status.orphans.filter(({ id }) => isChanged(id));
-  return { status: reassess({ ...status, objects, orphans, refusals }), stillFailing };
+  return reassess({ ...status, objects, orphans, refusals });
 }
 
 function reassess({ rollout, ...status }: StackStatus): StackStatus {

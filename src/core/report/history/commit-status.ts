@@ -1,10 +1,8 @@
-import { withoutRepeats } from "../../changes/authors.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, listText, shortCommit, truncate } from "../../model/base/text.ts";
 import type { ChildrenStatus } from "../documents/children-status.ts";
 import { nameCandidates } from "../documents/named-commit.ts";
-import type { CommitSummary } from "../documents/stack-change.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { isTipRejected } from "../documents/status-predicates.ts";
 import { findWaitingCommit, nameAwaitedFix } from "../messages/awaited-fix.ts";
@@ -15,10 +13,16 @@ import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { childStateOf, summarizeChildren } from "../status/children.ts";
 import { assess } from "../verdict/assessment.ts";
-import { type ChildRollout, changesOwnObjects, findChangedDescendants } from "./children.ts";
+import {
+  type ChildRollout,
+  changesOwnObjects,
+  findChangedDescendants,
+  listDescendants,
+} from "./children.ts";
 import {
   findLateFailureOf,
   judgeCommit,
+  listFailedCommits,
   listRolloutsOf,
   type StackRollouts,
 } from "./commit-blame.ts";
@@ -55,7 +59,7 @@ export function describeCommitStatuses(
   stack: StackStatus,
   lengthMax: number,
   changed?: readonly ChildRollout[],
-  rollouts: StackRollouts = { records: [] },
+  rollouts: FamilyRollouts = { children: [], records: [] },
 ): readonly CommitState[] {
   const { revision, rollback, tip } = stack;
   const verdicts = new Map<string, Verdict>();
@@ -148,23 +152,21 @@ function describeCommit(
   stack: StackStatus,
   commit: string,
   changed: readonly ChildRollout[] | undefined,
-  rollouts: StackRollouts,
+  rollouts: FamilyRollouts,
 ): Verdict {
   const { children } = stack;
   const { isPruning, ...own } = describeOwnObjects(stack, commit, rollouts);
   if (children === undefined) return own;
   const isOwnChanged = changed === undefined || changesOwnObjects(stack, [commit]);
   const { rejected } = children;
+  const judged = changed?.map((each) => judgeChild(commit, each));
+  const note = noteFailing(commit, listDescendants(rollouts.children));
   // The files of a child whose declaration is rejected belong to no stack.
   const result =
     rejected.length > 0 && (isOwnChanged || changed.length === 0)
       ? ({ state: "failure", text: problemText(rejected) + noteOf(own) } as const)
       : (describeWaitInChild(commit, changed) ??
-        withChildren(
-          { ...own, isPruning },
-          children,
-          changed?.map((it) => judgeChild(commit, it)),
-        ));
+        withChildren({ ...own, isPruning }, children, judged, note));
   return { ...result, awaited: { isOwnChanged, children: changed?.map(({ name }) => name) ?? [] } };
 }
 
@@ -197,7 +199,7 @@ function describeOwnObjects(
   rollouts: StackRollouts,
 ): Verdict & { readonly isPruning: boolean } {
   const ownStatus = statusOfRevision(stack);
-  const { status: judgedStatus, stillFailing } = judgeCommit(commit, ownStatus, rollouts);
+  const judgedStatus = judgeCommit(commit, ownStatus, rollouts);
   const verdict = assess(judgedStatus);
   const { commitStatus: state, hold } = verdict;
   // Despite the stack's own window, rollback or hot-fix, the active commit counts as rolled out.
@@ -208,7 +210,9 @@ function describeOwnObjects(
   const rolledOut = `rolled out ${shortCommit(commit)}`;
   const explanation = explainState(ownStatus, isPruning);
   const unblamedNote =
-    judgedStatus === ownStatus ? "" : `${rolledOut}; ${noteFailing(stillFailing) || "unrelated: "}`;
+    judgedStatus === ownStatus
+      ? ""
+      : `${rolledOut}; ${noteFailing(commit, [rollouts]) || "unrelated: "}`;
   const text = isOnHold ? rolledOut : (state === "success" ? unblamedNote : "") + explanation;
   const isUnknown = isPaused || verdict.reasons.includes("Reconciling");
   if (state === "success" || isUnknown || changesOwnObjects(stack, [commit])) {
@@ -218,8 +222,14 @@ function describeOwnObjects(
   return { state: "success", text: unchangedText, isPruning: false };
 }
 
-function noteFailing(commits: readonly CommitSummary[]): string {
-  return commits.length === 0 ? "" : `${nameCandidates(withoutRepeats(commits))} still fails: `;
+/** Names the other commits that fail in these stacks, and are not rolled back. */
+function noteFailing(commit: string, stacks: readonly StackRollouts[]): string {
+  const failed = stacks
+    .filter(({ records }) => records[0]?.trigger !== "rollback")
+    .flatMap(listFailedCommits);
+  const others = [...new Set(failed.map((each) => each.commit))].filter((each) => each !== commit);
+  const names = nameCandidates(others.map((each) => ({ commit: each })));
+  return names && `${names} still fails: `;
 }
 
 /** Leaves out the children, newer commits, and errors of the whole stack, such as outages. */
@@ -249,7 +259,8 @@ function explainState(status: StackStatus, isPruning: boolean): string {
 function withChildren(
   { isPruning, ...own }: Verdict & { readonly isPruning: boolean },
   children: NonNullable<StackStatus["children"]>,
-  changed: readonly JudgedChild[] | undefined,
+  changed: readonly ChildRollout[] | undefined,
+  note: string,
 ): Verdict {
   const { total, inSync, notInSync } = children;
   if (inSync === total) {
@@ -263,7 +274,6 @@ function withChildren(
     return { state: "failure", text: text + explainFailedChild(changed ?? []) };
   }
   if (own.state !== "success") return { ...own, text: text + noteOf(own) };
-  const note = noteFailing(changed?.flatMap((each) => each.stillFailing) ?? []);
   if (outcome === "success") return { state: "success", text: `rolled out; ${note}${text}` };
   return { state: "pending", text: outcome === "pruning" ? `waiting to prune; ${text}` : text };
 }
@@ -282,28 +292,20 @@ function judgeChildren(
   return pruning === undefined ? "success" : "pruning";
 }
 
-type JudgedChild = ChildRollout & { readonly stillFailing: readonly CommitSummary[] };
-
 /** The child with its `state` as far as the commit answers for it. */
-function judgeChild(commit: string, child: ChildRollout): JudgedChild {
-  const { status, stillFailing = [] } =
-    (child.status && judgeCommit(commit, child.status, child)) ?? {};
-  const state = childStateOf(child.name, status);
-  return {
-    ...child,
-    state: { ...state, ...(child.isStopped && { isProgressing: false }) },
-    stillFailing,
-  };
+function judgeChild(commit: string, child: ChildRollout): ChildRollout {
+  const state = childStateOf(child.name, child.status && judgeCommit(commit, child.status, child));
+  return { ...child, state: { ...state, ...(child.isStopped && { isProgressing: false }) } };
 }
 
-function summarizeChanged(changed: readonly JudgedChild[]): ChildrenStatus {
+function summarizeChanged(changed: readonly ChildRollout[]): ChildrenStatus {
   return summarizeChildren(
     changed.map(({ state }) => state),
     [],
   );
 }
 
-function explainFailedChild(changed: readonly JudgedChild[]): string {
+function explainFailedChild(changed: readonly ChildRollout[]): string {
   const unfinished = changed.filter(
     (each) => judgeChildren(summarizeChanged([each])) === "failure",
   );

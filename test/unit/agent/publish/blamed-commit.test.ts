@@ -90,12 +90,12 @@ async function runWait({ stack, stackOf }: Agent, commit: string) {
   const question = { commit, deadlineMs: 0, isAncestor: async () => true };
   const progress = await checkCommit(stackOf(stack).setup, question);
   let text = "";
-  const stream = { palette: PLAIN, write: (more: string) => (text += more) };
   const context = {
     now: () => 0,
     signal: new AbortController().signal,
-    stdout: stream,
-    stderr: stream,
+    palette: PLAIN,
+    stdout: (more: string) => (text += more),
+    stderr: { palette: PLAIN, write: () => undefined },
   };
   const exitCode = await followCommit(
     { command: { commit, timeoutMs: 1_000, failsFast: true }, context },
@@ -168,15 +168,17 @@ describe.each(LAYOUTS)("in %s", (layout) => {
   test("commits on top of a crashing workload get their own result, also after a restart", async () => {
     const agent = await start(layout);
     const bad = agent.setTag("web", "2.0.0");
-    await agent.wait(4);
+    await agent.wait(60);
     const readme = agent.commit({ "README.md": "Hello" });
-    await agent.wait(70);
+    await agent.wait(14);
     await agent.uninstall();
     await agent.install({ prod: agent.prod });
     const innocent = agent.configure();
     await agent.wait(50);
     expect(statesOf(agent, bad, readme, innocent)).toEqual(["failure", "success", "success"]);
-    expect(agent.forgeText(innocent)).toContain(`${shortCommit(bad)} still fails`);
+    for (const each of [readme, innocent]) {
+      expect(agent.forgeText(each)).toContain(`${shortCommit(bad)} still fails`);
+    }
     expect(agent.stateText()).toContain(`stalled at ${shortCommit(bad)} because`);
     expect(await runWait(agent, innocent)).toMatchObject({ exitCode: 1 });
 
@@ -247,6 +249,18 @@ test("the whole stack is restored if the render does not prove that other change
     title: expect.stringMatching(/^Revert shop to/),
     body: expect.stringContaining(`Failed commit: ${bad}`),
   });
+});
+
+test("a commit gets its failure although a later one overtook it before it crashed", async () => {
+  const agent = await start("a stack");
+  const bad = agent.setTag("web", "2.0.0");
+  await agent.wait(4);
+  const readme = agent.commit({ "README.md": "Hello" });
+  await agent.wait(70);
+  expect(statesOf(agent, bad, readme)).toEqual(["failure", "success"]);
+  agent.node.runsMs.clear();
+  await agent.wait(180);
+  expect(statesOf(agent, bad)).toEqual(["success"]);
 });
 
 test("a commit whose change waits for the crashing workload does not succeed", async () => {
