@@ -16,12 +16,19 @@ import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { FakeNode } from "../../../support/agent/fake-node.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { PULL_REQUEST, runReportingParent } from "../../../support/agent/reporting-parent.ts";
+import { storeLease } from "../../../support/agent/stored-lease.ts";
 import { release, runSeconds, runWaveAgent } from "../../../support/agent/wave.ts";
 import { workload } from "../../../support/agent/workload-parent.ts";
 import { incidentPage } from "../../../support/web/incident-pages.ts";
 import { pageLines, renderStackPage } from "../../../support/web/page-text.ts";
 
 const VIEW = { nowMs: 0, palette: PLAIN };
+const JOB = JSON.stringify({
+  apiVersion: "batch/v1",
+  kind: "Job",
+  metadata: { name: "migrate" },
+  spec: { template: { spec: { containers: [{ name: "main", image: "example/job:1" }] } } },
+});
 const LAYOUTS = ["a stack", "a child"] as const;
 
 /** Runs `web`, `api` and the ConfigMap `map`. The tag 2.0.0 crashes at once, and 3.0.0 after 20 seconds. */
@@ -47,7 +54,7 @@ async function start(layout: (typeof LAYOUTS)[number], onFailure = {}) {
   );
   agent.repository("prod").hasParents = true;
   const node = new FakeNode(agent.cluster);
-  node.runsMs.set("web:2.0.0", 0).set("api:2.0.0", 0).set("web:3.0.0", 20_000);
+  node.runsMs.set("web:2.0.0", 0).set("web:3.0.0", 20_000);
   async function wait(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second += 2) {
       node.tick(agent.clock.now());
@@ -56,7 +63,9 @@ async function start(layout: (typeof LAYOUTS)[number], onFailure = {}) {
   }
   await wait(20);
   let count = 1;
-  const branch = () => [...agent.childPullRequests.branches.values()].at(-1);
+  function branch() {
+    return [...agent.childPullRequests.branches.values()].at(-1);
+  }
   return {
     ...agent,
     node,
@@ -86,7 +95,8 @@ function statesOf(agent: Agent, ...commits: readonly string[]): readonly string[
   return commits.map((each) => agent.forgeText(each).split(" ")[0]);
 }
 
-async function runWait({ stack, stackOf }: Agent, commit: string) {
+async function runWait({ clock, cluster, stack, stackOf }: Agent, commit: string) {
+  storeLease({ clock, cluster, reconciler: stackOf("prod") });
   const question = { commit, deadlineMs: 0, isAncestor: async () => true };
   const progress = await checkCommit(stackOf(stack).setup, question);
   let text = "";
@@ -182,9 +192,12 @@ describe.each(LAYOUTS)("in %s", (layout) => {
     expect(agent.stateText()).toContain(`stalled at ${shortCommit(bad)} because`);
     expect(await runWait(agent, innocent)).toMatchObject({ exitCode: 1 });
 
-    const worse = agent.setTag("api", "2.0.0");
+    const worse = agent.commit({ [`${agent.folder}/job.yaml`]: JOB });
     const tip = agent.configure();
-    await agent.wait(70);
+    await agent.wait(20);
+    const job = agent.cluster.objects.values().find(({ kind }) => kind === "Job");
+    agent.cluster.put({ ...job, status: { conditions: [{ type: "Failed", status: "True" }] } });
+    await agent.wait(20);
     expect(statesOf(agent, worse, tip)).toEqual(["failure", "success"]);
   });
 
@@ -204,11 +217,20 @@ describe.each(LAYOUTS)("in %s", (layout) => {
   });
 });
 
+/** `web` and a ConfigMap, as two documents of one file. */
+function file(tag: string, x: string) {
+  return { "shop/web.yaml": `${workload("web", tag)}\n---\n${configMapText("more", x)}` };
+}
+
+/** The same as one document. */
+function list(tag: string, x: string) {
+  const map = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "more" }, data: { x } };
+  const items = [JSON.parse(workload("web", tag)), map];
+  return { "shop/web.yaml": JSON.stringify({ apiVersion: "v1", kind: "List", items }) };
+}
+
 test("an automatic rollback names the commit to blame, and its revert keeps another document of the file", async () => {
   const agent = await start("a child", { pullRequest: true, rollback: true });
-  const file = (tag: string, x: string) => ({
-    "shop/web.yaml": `${workload("web", tag)}\n---\n${configMapText("more", x)}`,
-  });
   agent.commit(file("1.0.0", "1"));
   await agent.wait(10);
   const bad = agent.commit(file("2.0.0", "1"));
@@ -236,10 +258,6 @@ test("all candidates are named, and reverted, if two commits changed the image",
 
 test("the whole stack is restored if the render does not prove that other changes stay", async () => {
   const agent = await start("a child", { pullRequest: true });
-  const list = (tag: string, x: string) => ({
-    "shop/web.yaml": `{"apiVersion":"v1","kind":"List","items":[${workload("web", tag)},
-      {"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"more"},"data":{"x":"${x}"}}]}`,
-  });
   agent.commit(list("1.0.0", "1"));
   await agent.wait(10);
   const bad = agent.commit(list("2.0.0", "1"));
