@@ -97,12 +97,12 @@ export function listFailedCommits({
   const release = records.find(({ trigger }) => trigger !== "rollback");
   if (hasOwnSource === true || release?.outcome !== "failed" || release.observed) return [];
   const { blamed = [], cause = "", stalls = [] } = release;
-  const later = (release === records[0] ? stalls : []).flatMap(({ id, message, reason }) =>
-    listSuspects([id], { log, records })
-      .filter(({ commit }) => !includesCommit(blamed, commit))
-      .map(({ commit }) => ({ commit, cause: `${id}: ${message || reason}` })),
-  );
-  return [...blamed.map(({ commit }) => ({ commit, cause })), ...later];
+  return blamed.map(({ commit }, index) => {
+    const stall = (index > 0 && release === records[0] ? stalls : []).find(({ id }) =>
+      includesCommit(listSuspects([id], { log, records }), commit),
+    );
+    return { commit, cause: stall ? `${stall.id}: ${stall.message || stall.reason}` : cause };
+  });
 }
 
 /** The rollouts that brought a commit, newest first. */
