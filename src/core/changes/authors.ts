@@ -3,12 +3,24 @@ import { isGoodRollout, type RolloutRecord } from "../report/documents/rollout-r
 import type { CommitSummary } from "../report/documents/stack-change.ts";
 import {
   type ChangedObject,
+  type ChangeLog,
   isRejected,
   type LoggedChange,
   listChangesUpTo,
   mayChange,
 } from "./log.ts";
 import { type History, toSummary } from "./status-fields.ts";
+
+/** The changes that a rollout's revision has, newest first. */
+export function listChangesIn(log: ChangeLog, record: RolloutRecord): readonly LoggedChange[] {
+  for (const commit of [record.commit, changeOf(record).commit]) {
+    const changes = listChangesUpTo(log, commit);
+    if (changes.length > 0) return changes;
+  }
+  // The log keeps only the last few commits for children, so a parent's rollout may name none of it.
+  const startMs = record.trigger === "rollback" ? -Infinity : Date.parse(record.start);
+  return log.changes.filter(({ seenAt }) => Date.parse(seenAt) <= startMs);
+}
 
 /** The changes by commits that a rollout brought, newest first. Empty if the log does not have them. */
 export function listChangesOf(
@@ -17,8 +29,8 @@ export function listChangesOf(
 ): readonly LoggedChange[] {
   if (log === undefined || record.trigger === "rollback") return [];
   const previous = records.find(({ number }) => number < record.number);
-  const earlier = new Set(previous && listChangesUpTo(log, previous.commit));
-  return listChangesUpTo(log, record.commit).filter(
+  const earlier = new Set(previous && listChangesIn(log, previous));
+  return listChangesIn(log, record).filter(
     (each) => !earlier.has(each) && each.isInput !== true && each.only !== "children",
   );
 }

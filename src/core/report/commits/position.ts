@@ -1,5 +1,5 @@
+import { listChangesIn } from "../../changes/authors.ts";
 import { type ChangeLog, type LoggedChange, listChangesUpTo } from "../../changes/log.ts";
-import { changeOf } from "../documents/named-commit.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import { assess } from "../verdict/assessment.ts";
 import { haveSameResult, isOwnChange } from "./remains.ts";
@@ -11,17 +11,6 @@ export interface LoggedStack {
   readonly log: ChangeLog;
   /** The stack's own, newest first. */
   readonly records: readonly RolloutRecord[];
-}
-
-/** The changes that a rollout's revision has, newest first. */
-export function listChangesIn(log: ChangeLog, record: RolloutRecord): readonly LoggedChange[] {
-  for (const commit of [record.commit, changeOf(record).commit]) {
-    const changes = listChangesUpTo(log, commit);
-    if (changes.length > 0) return changes;
-  }
-  // The log keeps only the last few commits for children, so a parent's rollout may name none of it.
-  const startMs = record.trigger === "rollback" ? -Infinity : Date.parse(record.start);
-  return log.changes.filter(({ seenAt }) => Date.parse(seenAt) <= startMs);
 }
 
 /** The own changes that the stack runs or is rolling out, newest first. Some need no write, and so have no rollout. */

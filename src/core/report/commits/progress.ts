@@ -1,4 +1,4 @@
-import { listCommitsOf } from "../../changes/authors.ts";
+import { listChangesIn, listCommitsOf } from "../../changes/authors.ts";
 import { isMadeBy, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
 import type { CheckStatus } from "../documents/judgement.ts";
 import { changeOf } from "../documents/named-commit.ts";
@@ -7,7 +7,7 @@ import type { ObjectStatus } from "../documents/status-document.ts";
 import { hasSkippedChange, isSettled, withoutReady } from "../documents/status-predicates.ts";
 import { explainWindow } from "../messages/incidents.ts";
 import { describeStack } from "../messages/overview.ts";
-import { type LoggedStack, listChangesIn, listRunning } from "./position.ts";
+import { type LoggedStack, listRunning } from "./position.ts";
 import { type ChangeRemains, findRemains, isOwnChange, type RemainingObject } from "./remains.ts";
 
 /** The most urgent first. */
