@@ -21,6 +21,7 @@ import {
 import { type ChangeLog, parseChangeLog } from "../../core/changes/log.ts";
 import { describeLastChange } from "../../core/changes/status-fields.ts";
 import { readChangeLog } from "../../core/changes/stored-log.ts";
+import type { Declarations } from "../../core/config/children/declarations.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { formatTime } from "../../core/model/base/time.ts";
@@ -40,7 +41,7 @@ export interface ChangeFamily {
   readonly handedOver: LRUCache<string, Rendered>;
   /** The ancestors whose commits it gets, from its parent on. */
   readonly listAncestors: () => readonly Ancestor[];
-  readonly listChildPaths: () => Search["childPaths"];
+  readonly listChildPaths: (declarations: Declarations | undefined) => Search["childPaths"];
   /** A child does not get the commits that leave it alone. This skips them. */
   readonly skipUnrelated: (commit: string) => string;
   /** For a child with its own source, the commit of its parent. */
@@ -196,7 +197,7 @@ export class ChangeTracker {
       head: commit,
       outcome,
       touchesOwn: matchOwnFiles(this.#rendered, outcome, config),
-      childPaths: family.listChildPaths(),
+      childPaths: family.listChildPaths(declarationsOf(outcome)),
       isDecidedByRender: isFromGit && isRendered(outcome),
       findDeclaring: (range) =>
         isFromGit ? [] : findDeclaring(range, log, family.listAncestors()),

@@ -1,3 +1,4 @@
+import { pathsInDeclaration } from "../../core/config/children/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ChangeFamily } from "../changes/tracker.ts";
@@ -24,7 +25,13 @@ export function openChangeFamily(setup: StackSetup, registry: Registry): ChangeF
           ? { child: each.name, log: registry.get(each.parent.name)?.source.changes.log }
           : [],
       ),
-    listChildPaths: () => new Map(listChildPaths(name, registry)),
+    listChildPaths: (declarations) =>
+      // After a start, there is no tree until the first commit has been examined.
+      new Map(
+        declarations && registry.children.feedOf(name).record.declarations === undefined
+          ? declarations.children.map((each) => [each.name, pathsInDeclaration(each)])
+          : listChildPaths(name, registry),
+      ),
     skipUnrelated: (commit) =>
       parent?.sharesCommit === true
         ? registry.children.feedOf(parent.name).findUnchangedThrough(name, commit)

@@ -36,29 +36,51 @@ export function listChangesOf(
 }
 
 /**
- * The commits of a rollout that changed an object, the likeliest cause of a failure first. For a workload, a
- * commit that left its pods alone counts only if all did. Empty if none is known to have changed it.
+ * The commits that changed an object before a rollout wrote it, the likeliest cause of a failure first. The change
+ * may have waited since an earlier rollout. For a workload, a commit that left its pods alone counts only if all
+ * did. Empty if none is known to have changed it.
  */
 export function listAuthors(
   id: string,
   record: RolloutRecord,
   history: History,
 ): readonly CommitSummary[] {
-  const changes = listChangesOf(record, history);
+  const earlier = listUnproven(
+    history.records.filter(({ number }) => number < record.number),
+    history,
+  );
+  const groups = [record, ...earlier].map((it) => withoutReverted(listChangesOf(it, history), id));
+  const changes = groups.flat();
   function weigh(change: LoggedChange): number {
     const object: ChangedObject | undefined = change.objects?.find((each) => each.id === id);
+    if (isRejected(change)) return -1;
     if (object === undefined) return mayChange(change, id) ? 1 : -1;
     return object.pods ? 1 + Number(object.images !== undefined) : 0;
   }
-  const own = changes.filter((each) => !isRejected(each) && weigh(each) >= 0);
-  const ofPods = own.filter((each) => weigh(each) > 0).toSorted((a, b) => weigh(b) - weigh(a));
-  return (ofPods.length > 0 ? ofPods : own).flatMap((change) => {
-    // What an invalid commit changed shows only with its repair.
-    const before = changes.slice(changes.indexOf(change) + 1);
-    const count = before.findIndex((each) => !isRejected(each));
-    const causes = [change, ...before.slice(0, count < 0 ? undefined : count)];
-    return causes.flatMap((each) => [each, ...(each.others ?? [])]).map(toSummary);
-  });
+  const found = [1, 0]
+    .flatMap((least) => groups.map((group) => group.filter((each) => weigh(each) >= least)))
+    .find((group) => group.length > 0);
+  return (found ?? [])
+    .toSorted((a, b) => weigh(b) - weigh(a))
+    .flatMap((change) => {
+      // What an invalid commit changed shows only with its repair.
+      const before = changes.slice(changes.indexOf(change) + 1);
+      const count = before.findIndex((each) => !isRejected(each));
+      const causes = [change, ...before.slice(0, count < 0 ? undefined : count)];
+      return causes.flatMap((each) => [each, ...(each.others ?? [])]).map(toSummary);
+    });
+}
+
+/** Drops the changes of an object that a later one has reverted, and that revert. */
+function withoutReverted(changes: readonly LoggedChange[], id: string): readonly LoggedChange[] {
+  function objectOf({ objects }: LoggedChange): ChangedObject | undefined {
+    return objects?.find((each) => each.id === id);
+  }
+  return changes.reduceRight<readonly LoggedChange[]>((kept, change) => {
+    const { after } = objectOf(change) ?? {};
+    const index = kept.findIndex((each) => after !== undefined && objectOf(each)?.before === after);
+    return index < 0 ? [change, ...kept] : kept.slice(index + 1);
+  }, []);
 }
 
 /**
@@ -67,20 +89,13 @@ export function listAuthors(
  */
 export function listSuspects(ids: readonly string[], history: History): readonly CommitSummary[] {
   const { log, records } = history;
-  function isForInputs(record: RolloutRecord): boolean {
-    return record.trigger === "inputs" && listChangesOf(record, history).length === 0;
-  }
-  const count = records.findIndex(
-    (each) => isGoodRollout(each) || each.trigger === "rollback" || isForInputs(each),
-  );
-  const unproven = records.slice(0, count < 0 ? undefined : count);
+  const [newest] = listUnproven(records, history);
   const suspects = ids.flatMap((id) => {
     const fault = records[0]?.watch?.faults?.find((each) => each.id === id);
-    if (fault?.commit === undefined) {
-      const authors = unproven.values().map((each) => listAuthors(id, each, history));
-      return authors.find((each) => each.length > 0) ?? [];
+    if (fault?.commit === undefined) return newest ? listAuthors(id, newest, history) : [];
+    if (records.some((each) => each.number === fault.rollout && isForInputs(each, history))) {
+      return [];
     }
-    if (records.some((each) => each.number === fault.rollout && isForInputs(each))) return [];
     const known = [
       ...(log?.changes ?? []).flatMap((it) => [it, ...(it.others ?? [])]),
       ...records.flatMap(listCommitsOf),
@@ -89,6 +104,21 @@ export function listSuspects(ids: readonly string[], history: History): readonly
     return commits.flatMap((each) => known.find((it) => it.commit === each) ?? []);
   });
   return withoutRepeats(suspects);
+}
+
+/** The newest of these rollouts, back to one that ran well, or that no commit caused. */
+function listUnproven(
+  records: readonly RolloutRecord[],
+  history: History,
+): readonly RolloutRecord[] {
+  const count = records.findIndex(
+    (each) => isGoodRollout(each) || each.trigger === "rollback" || isForInputs(each, history),
+  );
+  return records.slice(0, count < 0 ? undefined : count);
+}
+
+function isForInputs(record: RolloutRecord, history: History): boolean {
+  return record.trigger === "inputs" && listChangesOf(record, history).length === 0;
 }
 
 export function withoutRepeats(commits: readonly CommitSummary[]): readonly CommitSummary[] {

@@ -1,5 +1,6 @@
 import { type ChangeStep, type ExaminedTip, isRendered } from "./extension.ts";
 import { type ChangeLog, isRejected } from "./log.ts";
+import { toSummary } from "./status-fields.ts";
 
 interface TipComparison {
   /** The commit after which to search. A valid tip has the invalid commits before it examined again. */
@@ -39,7 +40,13 @@ export function withUnexplained(
   // A parent may read the files of a child.
   const last = isFromGit ? steps.findLast(({ children }) => children?.length) : undefined;
   if (last !== undefined) return steps.with(steps.indexOf(last), { ...last, outcome });
-  return [...steps, { cause: { commit, subject: "", author: "", isInput: true }, outcome }];
+  // A stack's first commit may have lacked only a variable.
+  const first =
+    log.valid || !isRendered(outcome) ? undefined : log.changes.find(({ isInput }) => !isInput);
+  const cause = first
+    ? toSummary(first)
+    : ({ commit, subject: "", author: "", isInput: true } as const);
+  return [...steps, { cause, outcome }];
 }
 
 function isRedeclared({ changes, valid }: ChangeLog, tip: ExaminedTip): boolean {

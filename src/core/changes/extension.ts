@@ -136,12 +136,13 @@ function withoutRepeated(
   changes: readonly LoggedChange[],
   steps: readonly ChangeStep[],
 ): readonly LoggedChange[] {
-  const count = changes.findIndex((each) => !isRejected(each));
-  return changes.filter(
-    (each, index) =>
-      (count >= 0 && index >= count) ||
-      !(each.isInput ?? steps.some(({ cause }) => isMadeBy(each, cause.commit))),
-  );
+  function isRepeated(change: LoggedChange): boolean {
+    if (change.isInput === true) return isRejected(change);
+    return steps.some(({ cause }) => !cause.isInput && isMadeBy(change, cause.commit));
+  }
+  if (changes[0] === undefined || !isRejected(changes[0])) return changes;
+  const count = changes.findIndex((each) => !isRejected(each) && !isRepeated(each));
+  return changes.filter((each, index) => (count >= 0 && index >= count) || !isRepeated(each));
 }
 
 /** `undefined` if the stack itself is as before. */

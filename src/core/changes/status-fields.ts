@@ -40,8 +40,10 @@ function findChangeAt(
   scope?: "own",
 ): TrackedChange | undefined {
   const changes = log ? listChangesUpTo(log, at) : [];
-  const [newest, ...older] = changes.filter(
-    ({ isInput, only }) => isInput !== true && (scope === undefined || only !== "children"),
+  const [newest, ...older] = fromFirstWithError(
+    changes.filter(
+      ({ isInput, only }) => isInput !== true && (scope === undefined || only !== "children"),
+    ),
   );
   const digest = changes[0]?.content ?? "unknown";
   if (newest === undefined) {
@@ -49,8 +51,12 @@ function findChangeAt(
     return recorded && { ...recorded, through: at, digest };
   }
   const begun = new Set(records.flatMap((each) => [each.commit, changeOf(each).commit]));
-  const count = older.findIndex(({ commit }) => begun.has(commit));
-  const waiting = [newest, ...older.slice(0, count < 0 ? undefined : count)];
+  const all = [newest, ...older];
+  // A force-push may have dropped the commits before one whose history is unknown.
+  const count = older.findIndex(
+    ({ commit }, index) => begun.has(commit) || isUnsearched(all[index]),
+  );
+  const waiting = all.slice(0, count < 0 ? undefined : count + 1);
   const earlier = waiting.flatMap((each) => [each, ...(each.others ?? [])]).slice(1);
   const isIncomplete = earlier.length > EARLIER_COMMITS_MAX || waiting.some(({ after }) => after);
   return {
@@ -61,6 +67,18 @@ function findChangeAt(
     through: at,
     digest,
   };
+}
+
+function isUnsearched(change: LoggedChange | undefined): boolean {
+  return change?.after !== undefined && change.others === undefined;
+}
+
+/** Skips the commits that are invalid only because an earlier one is. */
+function fromFirstWithError(changes: readonly LoggedChange[]): readonly LoggedChange[] {
+  const error = changes[0]?.error;
+  if (error === undefined) return changes;
+  const count = changes.findIndex((each) => each.error !== error);
+  return changes.slice((count < 0 ? changes.length : count) - 1);
 }
 
 export function toSummary({ author, commit, subject }: CommitSummary): CommitSummary {

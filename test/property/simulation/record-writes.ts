@@ -10,7 +10,7 @@ const OWN_OBJECT = /\/lockstep[-.][^/]*$/;
 const COUNTERS = new Set(["resourceVersion", "uid", "managedFields"]);
 
 const [name = "", first = "0", count = "1"] = process.argv.slice(2);
-const { play } = seeds[name.toUpperCase()];
+const { play } = new Map(Object.entries(seeds)).get(name.toUpperCase());
 let seed = Number(first);
 
 WRITE_CHANNEL.subscribe(({ verb, key, content = null }) => {

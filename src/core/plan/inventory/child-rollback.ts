@@ -22,15 +22,27 @@ export function listUndoneInChild(
   parent: UndoneInParent,
   child: { readonly hasOwnSource?: boolean; readonly isDeclarationChanged?: boolean } = {},
 ): readonly RolloutRecord[] {
-  const { rollback, undone } = parent;
+  const { rollback } = parent;
   // The child has taken its one step back already. Undoing that would bring back the release that it left.
   if (rollback.oneStep && records[0]?.trigger === "rollback") return [];
-  const changedAt = child.isDeclarationChanged === true ? undone.at(-1)?.start : undefined;
+  const changedAt = child.isDeclarationChanged ? findDeclarationTime(records, parent) : undefined;
   return records.filter(
     (each) =>
       (changedAt !== undefined && each.start >= changedAt && each.trigger !== "rollback") ||
       (child.hasOwnSource !== true && isUndone(each, parent)),
   );
+}
+
+/** When a child got its new declaration. If that was approved alone, it was before the parent's rollout. */
+function findDeclarationTime(
+  records: readonly RolloutRecord[],
+  { rollback, target, undone }: UndoneInParent,
+): string | undefined {
+  const own = records.filter(
+    ({ start, trigger }) =>
+      !rollback.automatic && trigger === "inputs" && start > (target.end ?? target.start),
+  );
+  return [...undone.slice(-1), ...own].map(({ start }) => start).toSorted()[0];
 }
 
 /**
@@ -47,12 +59,20 @@ function isUndone(
   );
   if (start <= (target.end ?? target.start) && !joins) return false;
   if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
+  // Only some children ran such a target, so it vouches for nothing that the parent has deployed since.
+  if (target.childrenOnly && trigger === "commit" && hasParentMoved(undone, start)) return true;
   if (waitedSince !== undefined && wasDueAt(target, waitedSince)) return false;
   if (undone.some((each) => each.commit === commit)) return true;
   if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
   if (trigger !== "commit" || commit === target.commit) return false;
   // `onFailure` has looked for migrations only in the rollouts of the parent, so an earlier release stays.
   return !rollback.automatic || end === undefined || undone.some((each) => each.start <= end);
+}
+
+function hasParentMoved(undone: readonly RolloutRecord[], time: string): boolean {
+  return undone.some(
+    (each) => !each.childrenOnly && each.trigger !== "rollback" && each.start <= time,
+  );
 }
 
 /** Whether a rollout has what its children had got by `time`. With the other triggers, it may be of an old commit. */

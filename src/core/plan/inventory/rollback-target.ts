@@ -61,7 +61,7 @@ export type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const { records, current, to, stack } = request;
   const isBack = current !== undefined && !haveChildrenReleased(records, current);
-  if (isBack && (to === undefined || current.to === to)) {
+  if (isBack && (to === undefined || (current.span?.to.commit ?? current.to) === to)) {
     return continueRollback(current, request);
   }
   const [newest] = records;

@@ -1,5 +1,5 @@
 import { listAuthors, listChangesOf, listCommitsOf } from "../../changes/authors.ts";
-import type { ChangeLog } from "../../changes/log.ts";
+import { type ChangeLog, mayChange } from "../../changes/log.ts";
 import { shortCommit } from "../../model/base/text.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
 import { nameRollout } from "../../report/documents/named-commit.ts";
@@ -59,7 +59,8 @@ function describeChange(
     const suspect = suspectOf(source.rollout, `${source.id}, which it reads`, history, source.id);
     return { ...suspect, changedAtMs: Date.parse(source.at) };
   }
-  const own = suspectOf(rollout, hasNewPods ? "its pods" : "it", history, object.id);
+  const changed = isOnlyRestarted(workload, history) ? source?.id : object.id;
+  const own = suspectOf(rollout, hasNewPods ? "its pods" : "it", history, changed);
   const read = source && suspectOf(source.rollout, source.id, history, source.id);
   return {
     ...(read ? withUnreadChange(own, read) : own),
@@ -67,6 +68,17 @@ function describeChange(
     ...(earlierPodsSince && { earlierPodsSinceMs: Date.parse(earlierPodsSince) }),
     containers: source === undefined ? containers : undefined,
   };
+}
+
+/** Whether a workload that ran well has new pods only because of what they read. */
+function isOnlyRestarted(
+  { id, rollout, source, wasCrashing }: WatchedWorkload,
+  history: JudgedHistory,
+): boolean {
+  const record = history.records.find(({ number }) => number === rollout);
+  if (record === undefined || source?.rollout !== rollout || wasCrashing === true) return false;
+  const isChanged = listChangesOf(record, history).some((each) => mayChange(each, id));
+  return !isChanged && record.versions.every((each) => each.id !== id);
 }
 
 /** New pods may be the first to start with another commit's change of what they read. */

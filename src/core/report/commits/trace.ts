@@ -150,7 +150,9 @@ function findChange(
     // A merge may have the stack's last tip as its second parent.
     const parent = parents.find((each) => each === changes[index + 1]?.through) ?? parents[0];
     const base = (listsAll ? undefined : after) ?? parent;
-    return base !== undefined && including.has(newest) && !including.has(base);
+    // After a force-push, the start of a range is no longer on the branch.
+    const isOnBranch = base !== undefined && recent?.has(base) === true;
+    return isOnBranch && including.has(newest) && !including.has(base);
   }
   return changes.find((each) => isMadeBy(each, commit)) ?? changes.findLast(isPartOf);
 }

@@ -41,13 +41,15 @@ export function computeChildrenOnly(history: Records, context: Context): Records
   });
 }
 
-/** A child that waited may roll out an earlier commit than the tree's newest. */
+/** A child that waited may roll out an earlier commit than the tree's newest, until the parent has a rollout of its own. */
 function findRolloutOf(
   { commit, start }: RolloutRecord,
   history: Records,
 ): RolloutRecord | undefined {
   const begun = history.filter((each) => each.start <= start);
-  return begun.find((each) => each.commit === commit) ?? begun[0];
+  const count = begun.findIndex(({ childrenOnly }) => !childrenOnly);
+  const open = begun.slice(0, count < 0 ? undefined : count + 1);
+  return open.find((each) => each.commit === commit) ?? begun[0];
 }
 
 function sumUp(

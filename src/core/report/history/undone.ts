@@ -17,8 +17,8 @@ export function withUndone(
   if (rollback === undefined) return status;
   const [toChange, fromChange] = (["to", "from"] as const).map((end) => {
     const at = rollback[end];
-    // A parent that undoes only its children's release stays at its own revision.
-    if (span && rollback.from === rollback.to) return span[end].commit;
+    // A parent stays at its own revision for a release of only its children.
+    if (span && (rollback.from === rollback.to || span[end].commit !== at)) return span[end].commit;
     const commit = (end === "from" ? blamedCommit : recordedCommit)(records, at);
     return commit === at ? undefined : commit;
   });

@@ -59,9 +59,32 @@ test.each(["one by one", "together", "while the agent is down"])(
       [commits[4], ["ConfigMap/a/z"]],
     ]);
     expect(agent.listChanges("b")).toEqual([[commits[2], ["ConfigMap/b/x"]]]);
+    expect(agent.statusOf("prod")?.change?.commit).toBe(commits[4]);
     expect(agent.readLog("prod").filter(({ only }) => only !== "children")).toHaveLength(1);
   },
 );
+
+test("the commits around an invalid one are recorded once, and the status names the invalid one", async () => {
+  const agent = await start();
+  const first = agent.commit(map("a", "2"));
+  const invalid = agent.commit({ "clusters/prod/apps/a/typo.yaml": TYPO });
+  const later = await agent.push(map("a", "3"));
+  expect(agent.statusOf("a")?.tipChange?.commit).toBe(invalid);
+  const repair = await agent.push({ "clusters/prod/apps/a/typo.yaml": null });
+  expect(agent.listChanges("a").map(([commit]) => commit)).toEqual([first, invalid, later, repair]);
+});
+
+test("a rollout does not list a commit that a force-push has dropped", async () => {
+  const agent = await start();
+  await agent.editState("a", { suspendedSince: "2026-01-01T00:00:00Z" });
+  const dropped = await agent.push(map("a", "2"));
+  agent.repository("prod").loseCommit(dropped);
+  const tip = await agent.push(map("a", "3"));
+  await agent.editState("a", { suspendedSince: "" });
+  const [record] = agent.stackOf("a").rollouts.records;
+  expect(record?.change).toMatchObject({ commit: tip, after: dropped });
+  expect(record?.change?.earlier).toBeUndefined();
+});
 
 test("a commit and its revert in one push are both recorded", async () => {
   const agent = await start();
@@ -116,6 +139,7 @@ test.each([
   ["a later ConfigMap", [db("1.0.9"), { "web/a.yaml": configMapText("web", "2") }], [0]],
   ["an earlier ConfigMap", [{ "web/a.yaml": configMapText("web", "2") }, db("1.0.9")], [1]],
   ["a change that leaves its pods alone", [db("1.0.9"), db("1.0.9", { team: "a" })], [0]],
+  ["a change and its revert", [db("1.0.8"), db("1.0.0"), db("1.0.9")], [2]],
   ["another change of its pods", [db("1.0.8"), db("1.0.9")], [1, 0]],
   ["an invalid file", [{ ...db("1.0.9"), "web/t.yaml": TYPO }, { "web/t.yaml": null }], [1, 0]],
 ])(
@@ -126,7 +150,7 @@ test.each([
       { onFailure: {} },
     );
     agent.repository("prod").hasParents = true;
-    const commits = pushed.map((files) => agent.commit(files));
+    const commits = pushed.map((files, index) => agent.commit(files, `Change ${index}`));
     await agent.wait(50_000);
     const expected = blamed.map((index) => commits[index]);
     for (const name of ["web", "prod"]) {
@@ -137,3 +161,21 @@ test.each([
     expect(JSON.stringify(agent.statusOf("web"))).toContain(`"${names} changed its pods`);
   },
 );
+
+test("a crash is blamed on its own commit if the workload was held until a later one", async () => {
+  const after = { "lockstep.dev/after": "StatefulSet/first@rolled-out" };
+  const files = {
+    ...child("web"),
+    ...db("1.0.0", after),
+    "web/first.yaml": workload("first", "1.0.0"),
+  };
+  const agent = await runParentWithStatefulSets(files, { onFailure: {} });
+  const bad = await agent.push({
+    ...db("1.0.9", after),
+    "web/first.yaml": workload("first", "1.1.0"),
+  });
+  await agent.push({ "web/a.yaml": configMapText("web", "2") });
+  await agent.wait(60_000);
+  expect(agent.stackOf("web").rollouts.records[0]?.blamed).toMatchObject([{ commit: bad }]);
+  expect(JSON.stringify(agent.statusOf("web"))).toContain(`"${shortCommit(bad)} changed its pods`);
+});

@@ -21,7 +21,7 @@ function declare(folder: string, name: string, path: string, spec = {}) {
 }
 
 /** Runs `prod` with `a` and `b` at 3.0.0. With `isNested`, `a` is a child of the child `team`. */
-async function runFamily(settings = {}, isNested = false) {
+async function runFamily(settings = {}, isNested = false, ownChildren?: object) {
   const children = { from: ["lockstep"] };
   const files = {
     ...(isNested && declare("clusters/prod", "team", "teams", { children })),
@@ -30,7 +30,11 @@ async function runFamily(settings = {}, isNested = false) {
     ...app("a", "3.0.0"),
     ...app("b", "3.0.0"),
   };
-  const agent = await runParentWithStatefulSets(files, { onFailure: {}, ...settings });
+  const agent = await runParentWithStatefulSets(files, {
+    onFailure: {},
+    ...settings,
+    ...(ownChildren && { children: ownChildren }),
+  });
   // Requests take time, so that a rollout starts later than the one before it ends.
   agent.cluster.onRequest = async () => pause(agent.clock, 20, new AbortController().signal);
   async function ask(request: object) {
@@ -100,6 +104,38 @@ test.for([
     expect(await agent.rollBack(agent.first)).toEqual(A_BACK);
   },
 );
+
+test("a rollback undoes the parent's approval of a commit that one child had already, and can then go further", async () => {
+  const agent = await runFamily(MANUAL);
+  const shared = await agent.release({ ...app("a", "4.0.0"), ...app("b", "4.0.0") });
+  await agent.approve("a");
+  await agent.release(app("a", "5.0.0"));
+  await agent.approve("prod");
+  expect(await agent.rollBack()).toEqual({ tags: "4.0.0 3.0.0", planned: "a b" });
+  expect(agent.statusOf("prod")?.rollback?.toChange).toBe(shared);
+  expect((await agent.rollBack(agent.first)).tags).toBe("3.0.0 3.0.0");
+});
+
+test("a child with its own repository goes back for a declaration that was approved alone", async () => {
+  const url = "https://git.example/team/other";
+  const agent = await runFamily(MANUAL, false, {
+    from: ["lockstep"],
+    allow: { repositories: [url] },
+  });
+  agent.repository("other").commit({ "c.yaml": workload("c", "${TAG}") });
+  function declareAt(TAG: string) {
+    return declare("clusters/prod", "c", ".", { source: { url }, substitute: { vars: { TAG } } });
+  }
+  const target = await agent.release(declareAt("3.0.0"));
+  await agent.approve("prod");
+  await agent.release(declareAt("4.0.0"));
+  await agent.approve("c");
+  expect(agent.tagOf("shop/c")).toBe("4.0.0");
+  await agent.release(app("b", "4.0.0"));
+  await agent.approve("prod");
+  await agent.rollBack(target);
+  expect(agent.tagOf("shop/c")).toBe("3.0.0");
+});
 
 test("a child that was approved alone before the target stays", async () => {
   const agent = await runFamily(MANUAL);

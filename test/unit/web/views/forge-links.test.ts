@@ -32,7 +32,7 @@ function linksOf(
 /** The links to the forge on the page of a commit. */
 function commitLinksOf(url: string, commit: string, forge?: ForgeAddress): readonly string[] {
   const stack = pageStack(stackStatus(), { source: { url, branch: "main", path: "." }, forge });
-  const trace = { kind: "found", commit, seenBy: stack.status.name, stacks: [] };
+  const trace = { kind: "found", commit, seenBy: stack.status.name, stacks: [], unrecorded: [] };
   const page = renderPage({ ...pageOf(stack), lookup: { trace } }, { kind: "commit", commit });
   return withClass(page, "facts").flatMap(linkTargets);
 }
