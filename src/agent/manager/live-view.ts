@@ -124,13 +124,16 @@ export class LiveViewStore implements LiveView {
   /** Records the stack's current status, and the outcome of a pass if there is one. */
   update(stack: Reconciler, outcome: PassOutcome | undefined): void {
     const status = shownStatusOf(stack);
+    // A child that is shown at its stored commit has its stored log too.
+    const newest =
+      status.revision === stack.status.revision ? stack.source.changes.text : undefined;
     this.#change(status.name, {
       ...this.#detailsOf(stack),
       readStatus: () => status,
       isStandby: false,
       ...(stack.state.current && {
         hasStoredRollback: Boolean(stack.state.current.content.rollback),
-        changes: stack.source.changes.text ?? stack.state.current.content.changes,
+        changes: newest ?? stack.state.current.content.changes,
         rollouts: formatTreeHistory({
           ...stack.state.current.content,
           rollouts: stack.rollouts.historyToStore(stack.state.current.content),
