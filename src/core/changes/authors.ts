@@ -76,11 +76,14 @@ function withoutReverted(changes: readonly LoggedChange[], id: string): readonly
   function objectOf({ objects }: LoggedChange): ChangedObject | undefined {
     return objects?.find((each) => each.id === id);
   }
-  return changes.reduceRight<readonly LoggedChange[]>((kept, change) => {
+  const remaining = changes.reduceRight<readonly LoggedChange[]>((kept, change) => {
     const { after } = objectOf(change) ?? {};
     const index = kept.findIndex((each) => after !== undefined && objectOf(each)?.before === after);
     return index < 0 ? [change, ...kept] : kept.slice(index + 1);
   }, []);
+  // A later commit may have brought a reverted change back.
+  const [last] = remaining.flatMap((each) => objectOf(each)?.after ?? []);
+  return changes.filter((it) => remaining.includes(it) || (last && objectOf(it)?.after === last));
 }
 
 /**

@@ -59,8 +59,7 @@ function isUndone(
   );
   if (start <= (target.end ?? target.start) && !joins) return false;
   if (removedBy !== undefined) return undone.some((each) => each.commit === removedBy);
-  // Only some children ran such a target, so it vouches for nothing that the parent has deployed since.
-  if (target.childrenOnly && trigger === "commit" && hasParentMoved(undone, start)) return true;
+  if (trigger === "commit" && followsChildrenOnly(start, target, undone)) return true;
   if (waitedSince !== undefined && wasDueAt(target, waitedSince)) return false;
   if (undone.some((each) => each.commit === commit)) return true;
   if (trigger === "inputs") return undone.some(({ inputs }) => inputs !== target.inputs);
@@ -69,10 +68,14 @@ function isUndone(
   return !rollback.automatic || end === undefined || undone.some((each) => each.start <= end);
 }
 
-function hasParentMoved(undone: readonly RolloutRecord[], time: string): boolean {
-  return undone.some(
-    (each) => !each.childrenOnly && each.trigger !== "rollback" && each.start <= time,
-  );
+/** Only some children ran such a target, so it vouches for nothing that the parent has deployed since. */
+function followsChildrenOnly(
+  time: string,
+  target: RolloutRecord,
+  undone: readonly RolloutRecord[],
+): boolean {
+  const own = undone.filter(({ childrenOnly, trigger }) => !childrenOnly && trigger !== "rollback");
+  return target.childrenOnly === true && own.some(({ start }) => start <= time);
 }
 
 /** Whether a rollout has what its children had got by `time`. With the other triggers, it may be of an old commit. */

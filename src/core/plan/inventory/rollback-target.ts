@@ -254,7 +254,12 @@ function findRolloutOfCommit(
   const hint = isHistoryTruncated
     ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
     : `"lockstep history ${stack}" lists its commits`;
-  const matches = listMatches(records, to);
+  // A return to a release of only the children is recorded under the parent's commit, which it has not reached.
+  const isPartWay = current?.span !== undefined && current.span.to.commit !== current.to;
+  const matches = listMatches(
+    records.slice(Number(isPartWay && records[0]?.trigger === "rollback")),
+    to,
+  );
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {

@@ -176,6 +176,8 @@ test("a crash is blamed on its own commit if the workload was held until a later
   });
   await agent.push({ "web/a.yaml": configMapText("web", "2") });
   await agent.wait(60_000);
-  expect(agent.stackOf("web").rollouts.records[0]?.blamed).toMatchObject([{ commit: bad }]);
-  expect(JSON.stringify(agent.statusOf("web"))).toContain(`"${shortCommit(bad)} changed its pods`);
+  expect(agent.stackOf("web").rollouts.records[0]).toMatchObject({
+    number: 3,
+    watch: { faults: [{ id: "StatefulSet.apps/shop/db", commit: bad }] },
+  });
 });
