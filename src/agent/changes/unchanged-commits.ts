@@ -101,7 +101,7 @@ export class UnchangedCommits {
     return (await this.list(tip)).find(({ id }) => id.startsWith(prefix))?.id;
   }
 
-  /** Reads the commits between `base` and `tip` whose message matches, and the children declared anew since each. */
+  /** Reads the commits between `base` and `tip` whose message matches, and the children whose declaration has changed since each. */
   async readHeld(base: string, tip: string, matches: (message: string) => boolean): Promise<void> {
     const changes = this.#listChanges(tip).filter((each) => each.objects ?? !isRejected(each));
     const held = [];

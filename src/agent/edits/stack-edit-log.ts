@@ -161,7 +161,7 @@ export class StackEditLog {
   }
 }
 
-/** A retry of a revert needs no write. Nor does a repeat of a reverted edit, unless it is proposed anew. */
+/** A retry of a revert needs no write. A repeat of a reverted edit needs one only if it is proposed again. */
 function hasNewRevert(earlier: EditLog, log: EditLog, people: readonly ManagerPattern[]): boolean {
   const reverting = listEdits(log).filter((each) => each.isReverting && isManual(each, people));
   const objects = new Set(reverting.flatMap(entriesOf).map(({ id }) => id));

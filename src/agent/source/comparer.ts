@@ -215,12 +215,6 @@ export class Comparer {
     }
   }
 
-  /** The declarations that can be read at a commit, even an invalid one. @throws {SourceError} */
-  async readDeclarations(commit: string, inputs: InputOptions): Promise<Checkout["declarations"]> {
-    const result = await this.#deps.renderer.checkOutToCompare(commit, inputs);
-    return (result.ok ? result.value : result).declarations;
-  }
-
   async #renderOrRestore(
     [commit, inputs, stored]: RenderRequest,
     suffixCommit?: string,

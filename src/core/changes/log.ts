@@ -2,7 +2,7 @@ import { z } from "zod";
 import { takeFitting } from "../model/base/encoding.ts";
 import { parseJson } from "../model/object/json.ts";
 import type { ReadonlyOutput } from "../report/documents/schema-types.ts";
-import { commitSummarySchema } from "../report/documents/stack-change.ts";
+import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../report/documents/stack-change.ts";
 
 /** Among the objects of a change, the prefix of a stack's name. It stands for that stack's declaration. */
 export const STACK_PREFIX = "Stack/";
@@ -11,7 +11,7 @@ export const STACK_PREFIX = "Stack/";
 export const OBJECTS_MAX = 50;
 const CHANGES_MAX = 50;
 /** Texts name the newest, and as many earlier ones as a rollout lists. */
-const FOR_CHILDREN_MAX = 11;
+const FOR_CHILDREN_MAX = EARLIER_COMMITS_MAX + 1;
 const BYTES_MAX = 64_000;
 
 const changedObjectSchema = z.object({
@@ -101,7 +101,7 @@ export function mayChange({ more, objects }: LoggedChange, id: string): boolean 
   return objects === undefined || more !== undefined || objects.some((each) => each.id === id);
 }
 
-/** The changes up to a commit that the stack has had as its tip. Empty if the log does not reach back so far. */
+/** The changes up to a commit that the stack has had as its tip. Empty if the log does not go back that far. */
 export function listChangesUpTo(
   { changes, through }: ChangeLog,
   at: string,

@@ -85,7 +85,7 @@ function renderNote(
   { label, object, parts, pullRequest, step }: IncidentNote,
   stack: PageStack,
 ): PageNode {
-  // The stack's own button ends a rollback that it has stored, so nobody above it need be asked.
+  // The stack's own button ends a rollback that it has stored, so its parent does not have to be resumed.
   const hasOwnButton = label === "rollback" && findResumedRollback(stack) !== undefined;
   return labelledItem(
     LABELS[label],
