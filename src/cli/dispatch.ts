@@ -1,4 +1,4 @@
-import { declaresChildren } from "../core/config/children/tree.ts";
+import { declaresChildren } from "../core/children/settings/names.ts";
 import { invariant } from "../core/model/base/invariant.ts";
 import type { PageAddress } from "../ports/page-client.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";

@@ -1,4 +1,4 @@
-import type { ToolName } from "../core/manifests/files/conventions.ts";
+import type { ToolName } from "../core/catalogue/delivery/tool-names.ts";
 import type { SelectedFile } from "../core/manifests/files/selection.ts";
 import type { TreeEntry } from "../core/manifests/files/source-tree.ts";
 import type { Capabilities } from "../core/manifests/render/api-use.ts";

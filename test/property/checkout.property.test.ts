@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { stringify } from "yaml";
 import { type CheckOutOptions, checkOut, readManifests } from "../../src/agent/source/checkout.ts";
 import { openSourceCache } from "../../src/agent/source/render/source-cache.ts";
-import type { DesiredState } from "../../src/core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../src/core/revisions/desired-state.ts";
 import { FakeSource } from "../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";

@@ -10,8 +10,8 @@ import { renderStatus } from "../../src/cli/status/report.ts";
 import { fitLine, textWidth } from "../../src/cli/terminal/fit.ts";
 import { type Line, paintLine, type StyledText } from "../../src/cli/terminal/line.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
-import { redactStored } from "../../src/core/report/documents/redaction.ts";
-import type { StackStatus } from "../../src/core/report/documents/status-document.ts";
+import { redactStored } from "../../src/core/model/masking/redaction.ts";
+import type { StackStatus } from "../../src/core/state/status/status-document.ts";
 import { NOW_MS } from "../support/documents/status-builder.ts";
 
 /** Characters that move the cursor, or that colour, hide or reverse text. */

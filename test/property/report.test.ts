@@ -1,11 +1,11 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { DisclosureRule } from "../../src/core/drift/disclosure/rule.ts";
+import { parseReport } from "../../src/core/edits/report/json-report.ts";
+import { planReport, type ReportDecision } from "../../src/core/edits/report/plan.ts";
 import type { Json } from "../../src/core/model/object/json.ts";
 import { driftReportSchema } from "../../src/core/report/documents/drift-report.ts";
 import { describeDrift } from "../../src/core/report/entries/drift.ts";
-import { parseReport } from "../../src/core/report/json-report.ts";
-import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
 import { graphOf } from "../support/documents/report-builder.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 

@@ -4,8 +4,8 @@ import type { CommandContext } from "../../../src/cli/context/command-context.ts
 import type { AgentConfig } from "../../../src/core/config/agent-config.ts";
 import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
 /** The real Lockstep agent, as the demo runs it. It syncs nothing until `start` is called. */

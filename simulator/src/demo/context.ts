@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { DemoEnvironment } from "../../../src/ports/demo-environment.ts";
 import type { DemoAgent, StatusFeed } from "./agent.ts";
 import { findEvents } from "./events.ts";

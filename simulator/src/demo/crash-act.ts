@@ -1,6 +1,6 @@
 import { idOf, isTerminating } from "../../../src/core/model/object/live-object.ts";
 import { describeState } from "../../../src/core/report/messages/stack-state.ts";
-import { assess } from "../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../src/core/state/verdict/assessment.ts";
 import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
 import { printHistory, storedRollouts } from "./rollback-act.ts";
 

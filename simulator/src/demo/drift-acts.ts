@@ -1,7 +1,7 @@
 import type { Line } from "../../../src/cli/terminal/line.ts";
+import { reportPaths } from "../../../src/core/edits/report/plan.ts";
 import { isJsonEqual, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
-import { reportPaths } from "../../../src/core/report/plan.ts";
 import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
 
 const EDIT_MANAGER = "kubectl-edit";

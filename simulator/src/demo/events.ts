@@ -2,19 +2,16 @@ import { driftKey, findNew } from "../../../src/cli/status/descriptions.ts";
 import type { Tone } from "../../../src/cli/terminal/palette.ts";
 import { joinSentences } from "../../../src/core/model/base/sentences.ts";
 import { countText, shortCommit } from "../../../src/core/model/base/text.ts";
-import type {
-  ObjectStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
-import { isSettled } from "../../../src/core/report/documents/status-predicates.ts";
 import { explainHeld } from "../../../src/core/report/messages/blockers.ts";
 import { explainAction, explainDriftWithValues } from "../../../src/core/report/messages/drift.ts";
+import { reasonLabel } from "../../../src/core/rollout/stall-reasons.ts";
+import type { ObjectStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
+import { isSettled } from "../../../src/core/state/status/status-predicates.ts";
 import {
   createObjectNamer,
   groupByTier,
   type ObjectNamer,
-} from "../../../src/core/report/messages/objects.ts";
-import { reasonLabel } from "../../../src/core/rollout/stall-reasons.ts";
+} from "../../../src/core/state/wording/objects.ts";
 
 /** One line of the demo's event log. */
 export interface DemoEvent {

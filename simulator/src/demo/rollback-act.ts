@@ -2,11 +2,11 @@ import { readHistory } from "../../../src/agent/operations/history.ts";
 import { requestRollback } from "../../../src/agent/operations/rollback.ts";
 import { renderHistory } from "../../../src/cli/status/history.ts";
 import { PLAIN } from "../../../src/cli/terminal/palette.ts";
-import { chooseRollback } from "../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../../src/core/report/documents/rollout-record.ts";
 import { describeState } from "../../../src/core/report/messages/stack-state.ts";
-import { assess } from "../../../src/core/report/verdict/assessment.ts";
+import { parseRollouts } from "../../../src/core/state/records/rollout-history.ts";
+import { chooseRollback } from "../../../src/core/state/rollback/rollback-target.ts";
+import type { RolloutRecord } from "../../../src/core/state/status/rollout-record.ts";
+import { assess } from "../../../src/core/state/verdict/assessment.ts";
 import { type DemoContext, narrateUntil, SHOP_STACK } from "./context.ts";
 import { changedLines, raiseVersions } from "./rollout-acts.ts";
 

@@ -1,8 +1,4 @@
 import type { Line } from "../../../src/cli/terminal/line.ts";
-import type {
-  ObjectStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
 import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
 import { isInferred } from "../../../src/core/rollout/graph/model/origin.ts";
 import {
@@ -12,6 +8,7 @@ import {
   parseVersion,
   type Version,
 } from "../../../src/core/rollout/versions/version.ts";
+import type { ObjectStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { CommittedFileEdit } from "../../../src/ports/demo-environment.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 

@@ -2,9 +2,8 @@ import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { PROFILES, profileOf } from "../../core/catalogue/profiles/profiles.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isOwnSecret, keyLimitOf } from "../../core/config/children/tenants.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { isOwnSecret, keyLimitOf } from "../../core/children/settings/tenants.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { findDependencySecret } from "../../core/config/secret-refs.ts";
 import type {
   PublishedChart,

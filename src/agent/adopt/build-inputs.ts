@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import type { EditScope } from "../../core/drift/adopt/built/candidates.ts";
 import { generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
@@ -11,7 +12,6 @@ import {
   type RenderedField,
 } from "../../core/drift/adopt/built/render-comparison.ts";
 import type { SourceText } from "../../core/drift/adopt/built/source-edit.ts";
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";

@@ -1,6 +1,6 @@
 import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
-import { withLiveValues } from "../../core/drift/proposals/edited-object.ts";
-import { objectOf } from "../../core/drift/proposals/proposal.ts";
+import { withLiveValues } from "../../core/edits/proposals/edited-object.ts";
+import { objectOf } from "../../core/edits/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";

@@ -1,8 +1,8 @@
+import { findInlineValues } from "../../core/children/declarations/inline-values.ts";
 import { findDefinitions } from "../../core/compat/definitions.ts";
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
 import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import {
-  findInlineValues,
   type InlineValues,
   overlapsVariable,
 } from "../../core/drift/adopt/built/declared-values.ts";

@@ -10,7 +10,7 @@ import { findRenderedField } from "../../core/drift/adopt/built/render-compariso
 import { findUnadoptableReason, isBuilt } from "../../core/drift/adopt/eligibility.ts";
 import { joinAdoptions, planAdoption } from "../../core/drift/adopt/plan.ts";
 import { editsOverlap } from "../../core/drift/edits.ts";
-import { objectOf } from "../../core/drift/proposals/proposal.ts";
+import { objectOf } from "../../core/edits/proposals/proposal.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";

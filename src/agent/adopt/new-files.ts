@@ -15,7 +15,7 @@ import { isBuilt } from "../../core/drift/adopt/eligibility.ts";
 import { lastSegmentOf, type TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { offload } from "../../workers/pool.ts";
 import { takeTurn } from "../runtime/turns.ts";
 import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";

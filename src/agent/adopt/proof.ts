@@ -5,7 +5,7 @@ import {
   findNewReferences,
   storesLiveValues,
   withLiveValues,
-} from "../../core/drift/proposals/edited-object.ts";
+} from "../../core/edits/proposals/edited-object.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";
@@ -18,7 +18,7 @@ import {
   dryRunCreateBody,
   withoutAllocatedAddresses,
 } from "../../core/plan/desired/request-body.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 

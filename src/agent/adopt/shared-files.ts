@@ -1,6 +1,6 @@
 import { posix } from "node:path";
+import { hasPlaceholderSettings } from "../../core/children/settings/record.ts";
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
-import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { KUSTOMIZATION_FILE } from "../../core/manifests/files/selection.ts";
 import {
   ancestorsOf,

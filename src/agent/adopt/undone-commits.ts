@@ -1,8 +1,8 @@
 import type { AdoptableDrift } from "../../core/drift/adopt/adoption.ts";
-import { declaresLiveValues } from "../../core/drift/proposals/edited-object.ts";
+import { declaresLiveValues } from "../../core/edits/proposals/edited-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { EarlierManifests } from "../source/earlier-manifests.ts";
 
 /** How many of the commits before an object's last change are compared. Each may need a render. */

@@ -1,13 +1,13 @@
 import pLimit from "p-limit";
 import { mayReadStack } from "../../core/config/access/policy.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import type { ApplySetScope } from "../../core/plan/inventory/apply-set.ts";
-import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import {
   type OtherAnnouncements,
   parseAnnouncement,
   type VersionChange,
 } from "../../core/plan/model/announcement.ts";
+import type { ApplySetScope } from "../../core/state/inventory/apply-set.ts";
+import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /**

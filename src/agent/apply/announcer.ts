@@ -1,7 +1,6 @@
 import { resourceVersionOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { wouldCauseSkew } from "../../core/plan/gates/version-change.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
   type Announcement,
   formatAnnouncement,
@@ -10,6 +9,7 @@ import {
   type VersionChange,
 } from "../../core/plan/model/announcement.ts";
 import type { Plan, WriteStep } from "../../core/plan/model/plan.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import { ANNOUNCEMENT_TTL_MS, AnnouncementReader } from "./announcement-reader.ts";

@@ -1,5 +1,5 @@
+import type { StackSet } from "../../core/config/stack-set.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import {
   type AcknowledgeStep,
   listMemberOrphans,
@@ -9,7 +9,7 @@ import {
   type WriteStep,
 } from "../../core/plan/model/plan.ts";
 import type { JobResults } from "../../core/plan/model/snapshot.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/state/inventory/apply-set.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";

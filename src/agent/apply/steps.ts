@@ -17,7 +17,7 @@ import type {
   ObjectPlan,
   WriteStep,
 } from "../../core/plan/model/plan.ts";
-import type { StepResult } from "../../core/report/status/summary.ts";
+import type { StepResult } from "../../core/plan/model/step-result.ts";
 import type { ClusterPort, DeleteRequest, JsonPatchOperation } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX } from "../runtime/errors.ts";
 import { readLive } from "../runtime/reads.ts";

@@ -13,9 +13,8 @@ import {
 } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { mayHaveReferences } from "../../core/plan/context/live-edges.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { hasSameRollout } from "../../core/rollout/gates/status-update.ts";
 import {
   type AssociationIndex,
@@ -25,6 +24,8 @@ import { findWorkloadNamespaces } from "../../core/rollout/owned/scope.ts";
 import { findRelatedReads, type RelatedReads } from "../../core/rollout/pods/related-reads.ts";
 import type { ConfigSourceRead } from "../../core/rollout/restart/source-view.ts";
 import type { OwnedResources, RolloutStatus } from "../../core/rollout/rollout-status.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";

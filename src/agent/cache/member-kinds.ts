@@ -10,9 +10,9 @@ import {
   type ObjectRef,
   parseKind,
 } from "../../core/model/object/object-id.ts";
-import { ANY_KIND } from "../../core/plan/inventory/apply-set.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
+import { ANY_KIND } from "../../core/state/inventory/apply-set.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
 import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {

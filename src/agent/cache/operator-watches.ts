@@ -13,8 +13,8 @@ import {
   objectKey,
   parseKind,
 } from "../../core/model/object/object-id.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
 import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -2,7 +2,6 @@ import { setOrDelete } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { isStoreSecret } from "../../core/plan/inventory/revision-secret.ts";
 import { hasWatchLabel } from "../../core/rollout/restart/rules.ts";
 import {
   type ConfigSourceRead,
@@ -10,6 +9,7 @@ import {
   listKey,
 } from "../../core/rollout/restart/source-view.ts";
 import { explainWatchLimit } from "../../core/rollout/restart/warnings.ts";
+import { isStoreSecret } from "../../core/state/objects/revision-secret.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindAndNamespaceOf, namedSelection } from "../runtime/selections.ts";

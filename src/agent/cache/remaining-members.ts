@@ -2,7 +2,7 @@ import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
 import {
   isMemberSelection,
   kindAndNamespaceOf,

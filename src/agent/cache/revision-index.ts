@@ -11,8 +11,7 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/model/object/object-id.ts";
-import { type ApplySetScope, scopeOf } from "../../core/plan/inventory/apply-set.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import {
   type AssociationIndex,
   indexAssociations,
@@ -26,6 +25,7 @@ import {
   findOperatorSources,
   isReportedByDefault,
 } from "../../core/rollout/restart/sources.ts";
+import { type ApplySetScope, scopeOf } from "../../core/state/inventory/apply-set.ts";
 import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -3,11 +3,8 @@ import type { Cause } from "../../core/changes/log.ts";
 import { toSummary } from "../../core/changes/status-fields.ts";
 import type { Footprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import {
-  type CommitSummary,
-  EARLIER_COMMITS_MAX,
-} from "../../core/report/documents/stack-change.ts";
 import { summarizeCommit } from "../../core/report/history/transitions.ts";
+import { type CommitSummary, EARLIER_COMMITS_MAX } from "../../core/state/status/stack-change.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { withDeadline } from "../runtime/timers.ts";
 import type { CommitWalker } from "./commit-walker.ts";

@@ -21,13 +21,13 @@ import {
 import { type ChangeLog, parseChangeLog } from "../../core/changes/log.ts";
 import { describeLastChange } from "../../core/changes/status-fields.ts";
 import { readChangeLog } from "../../core/changes/stored-log.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { describeValidationError } from "../../core/model/base/problem.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { summarizeCommit, toCauseLine } from "../../core/report/history/transitions.ts";
-import { describeValidationError } from "../../core/report/messages/errors.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { CommitWithInputs } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";

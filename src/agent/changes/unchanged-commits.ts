@@ -4,8 +4,8 @@ import {
   listChangesUpTo,
   STACK_PREFIX,
 } from "../../core/changes/log.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";

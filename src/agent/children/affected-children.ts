@@ -1,6 +1,6 @@
 import { listTouchedChildren } from "../../core/changes/declaring.ts";
+import type { StackTree } from "../../core/children/tree.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { StackTree } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";

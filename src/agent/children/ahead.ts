@@ -1,4 +1,4 @@
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import {
   haveSameLocation,
   holdNewSettings,
@@ -7,15 +7,12 @@ import {
   overlayDeclarations,
   replaceDeclarations,
   withUnreadChildren,
-} from "../../core/config/children/newest-declarations.ts";
+} from "../../core/children/declarations/newest-declarations.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import { hasWorkedSinceTarget } from "../../core/plan/inventory/child-rollback.ts";
-import {
-  type ChildrenAhead,
-  parseChildrenAhead,
-} from "../../core/plan/inventory/children-ahead.ts";
-import { rollbackKeyOf } from "../../core/plan/inventory/stored-rollback.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import { type ChildrenAhead, parseChildrenAhead } from "../../core/state/records/children-ahead.ts";
+import { rollbackKeyOf } from "../../core/state/records/stored-rollback.ts";
+import { hasWorkedSinceTarget } from "../../core/state/rollback/child-rollback.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { SourceTracker } from "../source/tracker.ts";

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { findNamespaceToRead } from "../../core/compat/argocd/surroundings.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
 import {
   LIVE_SELECTIONS,
   type LiveArgo,

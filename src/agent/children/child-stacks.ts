@@ -1,35 +1,34 @@
 import { dequal } from "dequal";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { listConversionWarnings } from "../../core/config/children/conversion.ts";
-import { withEnvironments } from "../../core/config/children/environments.ts";
-import { isLeaf, withLeaf } from "../../core/config/children/leaves.ts";
+import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
+import { isLeaf, withLeaf } from "../../core/children/leaves.ts";
+import { withEnvironments } from "../../core/children/settings/environments.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import {
   buildStackTree,
-  declaresChildren,
   listPreloads,
-  rootNameOf,
   type StackTree,
   type TreeInput,
-} from "../../core/config/children/tree.ts";
+} from "../../core/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos, memoize, once } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
-import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { keepsRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import type { ChildrenStatus } from "../../core/report/documents/children-status.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { RolloutStart } from "../../core/report/history/children.ts";
 import {
   type ChildState,
   childStateOf,
   summarizeChildren,
 } from "../../core/report/status/children.ts";
-import { awaitsOnlyRollouts } from "../../core/report/verdict/assessment.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
+import { readStoredState } from "../../core/state/objects/state-config-map.ts";
+import { keepsRollback } from "../../core/state/records/stored-rollback.ts";
+import type { ChildrenStatus } from "../../core/state/status/children-status.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { awaitsOnlyRollouts } from "../../core/state/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";

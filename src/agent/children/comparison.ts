@@ -1,8 +1,8 @@
 import pLimit from "p-limit";
 import { declarationsByName } from "../../core/changes/content.ts";
+import { pathsInDeclaration } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { pathsInDeclaration } from "../../core/config/children/declarations.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { ChangedStacks } from "../../core/target/facts.ts";

@@ -4,18 +4,19 @@ import type { Manifest, Warning } from "../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import { kindKey, objectKey } from "../../core/model/object/object-id.ts";
-import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
-import {
-  formatDeleteHooks,
-  stubDeleteHooks,
-} from "../../core/plan/inventory/stored-delete-hooks.ts";
 import type { PendingDeleteHooks, RemovalStage } from "../../core/plan/model/family.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import {
   DELETE_HOOKS_ANNOTATION,
   findNextStage,
   selectPhase,
 } from "../../core/plan/prune/delete-hooks.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
+import { confirmsPrune } from "../../core/state/objects/state-config-map.ts";
+import {
+  formatDeleteHooks,
+  stubDeleteHooks,
+} from "../../core/state/records/stored-delete-hooks.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { LastRevision } from "../revisions/restoration.ts";
 import { maskGraph, rebuildGraph } from "../source/render/desired-state.ts";

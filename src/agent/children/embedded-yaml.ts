@@ -1,7 +1,7 @@
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { readHelmValues } from "../../core/compat/argocd/helm.ts";
 import { readSettings } from "../../core/compat/argocd/settings.ts";
 import { sourcesOf } from "../../core/compat/argocd/sources.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import { isJsonObject, textAt } from "../../core/model/object/json.ts";
 import { lengthOf, offload } from "../../workers/pool.ts";

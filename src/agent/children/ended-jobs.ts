@@ -4,7 +4,7 @@ import type { JobResult } from "../../core/model/object/job-result.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { translateJobResult } from "../../core/plan/desired/job-result.ts";
-import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
+import { readStoredState } from "../../core/state/objects/state-config-map.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 

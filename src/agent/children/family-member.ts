@@ -1,7 +1,8 @@
-import { prunesByItself } from "../../core/config/children/holds.ts";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { prunesByItself } from "../../core/children/settings/holds.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
-import { parseHookState } from "../../core/manifests/hooks/state.ts";
+import type { StackSet } from "../../core/config/stack-set.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
@@ -9,19 +10,20 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import type { JobResult } from "../../core/model/object/job-result.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { isPlainJob } from "../../core/plan/desired/job-result.ts";
+import type { FamilyPrunes } from "../../core/plan/model/family.ts";
+import type { Plan } from "../../core/plan/model/plan.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
+import { parseHookState } from "../../core/rollout/hooks/state.ts";
 import {
   confirmsPrune,
   PRUNE_TRAILER,
   readStoredState,
   type StoredState,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { parseDataRecord } from "../../core/plan/inventory/stored-data.ts";
-import type { FamilyPrunes } from "../../core/plan/model/family.ts";
-import type { Plan } from "../../core/plan/model/plan.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
-import { findUnconfirmedCommit } from "../../core/report/documents/actions.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { parseDataRecord } from "../../core/state/records/stored-data.ts";
+import { findUnconfirmedCommit } from "../../core/state/status/actions.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { DeleteHooks } from "./delete-hooks.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import { continueRemoval, type FamilyStack } from "./removal.ts";

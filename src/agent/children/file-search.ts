@@ -1,4 +1,4 @@
-import { mayDeclare, scanProjectNames } from "../../core/config/children/plain-folders.ts";
+import { mayDeclare, scanProjectNames } from "../../core/children/declarations/plain-folders.ts";
 import { hasManifestExtension } from "../../core/manifests/files/selection.ts";
 import {
   ancestorsOf,

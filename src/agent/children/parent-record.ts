@@ -1,11 +1,11 @@
 import { dequal } from "dequal";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { withEnvironments } from "../../core/config/children/environments.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { withEnvironments } from "../../core/children/settings/environments.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { explainUnreadTip } from "../../core/report/messages/errors.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
 import type { ChildRelease } from "../source/released-children.ts";

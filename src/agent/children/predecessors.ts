@@ -1,13 +1,12 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { prunesByItself } from "../../core/config/children/holds.ts";
-import type { StateOwners } from "../../core/config/children/names.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { prunesByItself } from "../../core/children/settings/holds.ts";
+import type { StateOwners } from "../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectId, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import { keysOf } from "../../core/plan/model/snapshot.ts";
 import { indexCounterparts, seemsToSucceed } from "../../core/plan/prune/replacing-stack.ts";
+import { readStoredState } from "../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
 /**

@@ -1,12 +1,9 @@
 import { mayReadStack } from "../../core/config/access/policy.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { createdAt, idOf, labelOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
-import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
-import { PRUNE_TRAILER } from "../../core/plan/inventory/state-config-map.ts";
 import { keysOf, type StackWait } from "../../core/plan/model/snapshot.ts";
 import {
   findLeftData,
@@ -14,6 +11,8 @@ import {
   listDataManifests,
 } from "../../core/plan/prune/probable-move.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { PRUNE_TRAILER } from "../../core/state/objects/state-config-map.ts";
+import { readRecordedChild } from "../../core/state/records/child-record.ts";
 import { readObjectIds } from "./predecessors.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import { orphansOf } from "./running-stack.ts";

@@ -1,7 +1,7 @@
+import { trusts } from "../../core/children/conversion/references.ts";
+import type { Declaration } from "../../core/children/declarations/declarations.ts";
+import { ProjectIndex } from "../../core/children/project-index.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declaration } from "../../core/config/children/declarations.ts";
-import { ProjectIndex } from "../../core/config/children/project-index.ts";
-import { trusts } from "../../core/config/children/references.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { Index } from "../../core/model/base/collections.ts";

@@ -1,11 +1,9 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import {
   closingOf,
   environmentKeyOf,
   isForeignEnvironment,
 } from "../../core/config/environments/settings.ts";
-import { confirmsPrune } from "../../core/plan/inventory/state-config-map.ts";
 import type {
   AwaitedReplacement,
   FamilyPrunes,
@@ -22,6 +20,7 @@ import {
 } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { heldFor } from "../../core/rollout/messages/message.ts";
+import { confirmsPrune } from "../../core/state/objects/state-config-map.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
   explainUndecidedRemoval,

@@ -1,5 +1,4 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
 import { parseTime } from "../../core/model/base/time.ts";
 import { createdAt } from "../../core/model/object/live-object.ts";
@@ -13,12 +12,9 @@ import {
   indexCounterparts,
   seemsToReplace,
 } from "../../core/plan/prune/replacing-stack.ts";
-import {
-  HELD_STACK_PREFIX,
-  type RolloutRecord,
-} from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
+import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
 import { findProbableMove } from "./probable-moves.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import { orphansOf, type RunningStack } from "./running-stack.ts";

@@ -1,12 +1,15 @@
-import type { Declarations, SetEnvironments } from "../../core/config/children/declarations.ts";
+import type {
+  Declarations,
+  SetEnvironments,
+} from "../../core/children/declarations/declarations.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
 import { isConfirmed } from "../../core/plan/policy/confirmation.ts";
 import type { Remains } from "../../core/plan/policy/unrecorded-writes.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";

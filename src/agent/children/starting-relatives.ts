@@ -1,11 +1,10 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isPlainFolder } from "../../core/config/children/plain-folders.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { isPlainFolder } from "../../core/children/declarations/plain-folders.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { entriesInFootprint, type TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";

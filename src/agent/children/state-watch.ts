@@ -1,14 +1,14 @@
 import { dequal } from "dequal";
-import type { StateOwners } from "../../core/config/children/names.ts";
-import { awaitsReview } from "../../core/migration/state.ts";
+import type { StateOwners } from "../../core/children/settings/names.ts";
 import { setMembership, setOrDelete } from "../../core/model/base/collections.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { stackObjectName } from "../../core/model/base/stack-object-name.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { isTerminating } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { type RecordedChild, readRecordedChild } from "../../core/plan/inventory/child-record.ts";
-import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { awaitsReview } from "../../core/state/migration/state.ts";
+import { stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { type RecordedChild, readRecordedChild } from "../../core/state/records/child-record.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { selectAll } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

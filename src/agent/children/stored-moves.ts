@@ -1,14 +1,13 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { findChildrenFromState } from "../../core/config/children/recorded.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { findChildrenFromState } from "../../core/children/recorded.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
-import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
-import { confirmsPrune, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import { keysOf, type StackWait } from "../../core/plan/model/snapshot.ts";
 import { findLeftData, isSameApplication } from "../../core/plan/prune/probable-move.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { confirmsPrune, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { readRecordedChild } from "../../core/state/records/child-record.ts";
 import { readLive } from "../runtime/reads.ts";
 import { selectAll } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";

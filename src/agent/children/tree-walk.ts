@@ -1,12 +1,8 @@
 import pLimit from "p-limit";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { buildStackTree, type StackTree, type TreeInput } from "../../core/children/tree.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import {
-  buildStackTree,
-  declaresChildren,
-  type StackTree,
-  type TreeInput,
-} from "../../core/config/children/tree.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { TimeSlices } from "../runtime/turns.ts";
 import { preloadEmbeddedYaml } from "./embedded-yaml.ts";

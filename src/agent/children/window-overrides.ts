@@ -2,13 +2,13 @@ import {
   type Declaration,
   findChild,
   haveSameSettings,
-} from "../../core/config/children/declarations.ts";
-import { sharesCommitOf } from "../../core/config/children/record.ts";
+} from "../../core/children/declarations/declarations.ts";
+import { sharesCommitOf } from "../../core/children/settings/record.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { textAt } from "../../core/model/object/json.ts";
-import { readRecordedChild } from "../../core/plan/inventory/child-record.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+import { readRecordedChild } from "../../core/state/records/child-record.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { ChildRelease } from "../source/released-children.ts";
 import type { Family } from "./affected-children.ts";

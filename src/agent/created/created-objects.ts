@@ -12,9 +12,9 @@ import {
   parseObjectId,
 } from "../../core/model/object/object-id.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { CreatedScan } from "../../core/report/status/created.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";

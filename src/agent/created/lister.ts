@@ -20,7 +20,7 @@ import { compareText } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, labelOf } from "../../core/model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /** A stack with what it has in Git. */

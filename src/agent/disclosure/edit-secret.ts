@@ -10,7 +10,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import { EDITS_TYPE } from "../../core/plan/inventory/revision-secret.ts";
+import { EDITS_TYPE } from "../../core/state/objects/revision-secret.ts";
 import { bytesAt } from "../revisions/secrets.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,5 +1,5 @@
-import { isPartOfEdit, withoutValues } from "../../core/drift/proposals/candidates.ts";
-import type { ProposalCandidate, ProposedDrift } from "../../core/drift/proposals/proposal.ts";
+import { isPartOfEdit, withoutValues } from "../../core/edits/proposals/candidates.ts";
+import type { ProposalCandidate, ProposedDrift } from "../../core/edits/proposals/proposal.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 

@@ -5,9 +5,9 @@ import {
   type EditLog,
   EMPTY_EDIT_LOG,
   type LoggedProposal,
-} from "../../core/drift/log/edit-log.ts";
-import { countFields, limitLog } from "../../core/drift/log/limits.ts";
-import { parseEditLog, toStoredLog } from "../../core/drift/log/storage.ts";
+} from "../../core/edits/log/edit-log.ts";
+import { countFields, limitLog } from "../../core/edits/log/limits.ts";
+import { parseEditLog, toStoredLog } from "../../core/edits/log/storage.ts";
 import { utf8Size } from "../../core/model/base/encoding.ts";
 import { memoizeLast } from "../../core/model/base/memoize.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,4 +1,5 @@
-import { markAdopted } from "../../core/drift/log/adopted.ts";
+import type { ManagerPattern } from "../../core/drift/ownership/rules/field-managers.ts";
+import { markAdopted } from "../../core/edits/log/adopted.ts";
 import {
   type EditLog,
   EMPTY_EDIT_LOG,
@@ -8,19 +9,18 @@ import {
   type LoggedField,
   listEdits,
   mapEdits,
-} from "../../core/drift/log/edit-log.ts";
-import { isManual } from "../../core/drift/log/limits.ts";
-import { type EditScan, recordEdits } from "../../core/drift/log/recording.ts";
-import { listUnchecked } from "../../core/drift/log/views.ts";
-import type { ManagerPattern } from "../../core/drift/ownership/rules/field-managers.ts";
-import type { ProposedDrift } from "../../core/drift/proposals/proposal.ts";
+} from "../../core/edits/log/edit-log.ts";
+import { isManual } from "../../core/edits/log/limits.ts";
+import { type EditScan, recordEdits } from "../../core/edits/log/recording.ts";
+import { listUnchecked } from "../../core/edits/log/views.ts";
+import type { ProposedDrift } from "../../core/edits/proposals/proposal.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import { driftIdentity } from "../../core/report/documents/drift-entries.ts";
-import type { DriftStatus } from "../../core/report/documents/status-document.ts";
 import { withholdInEntry } from "../../core/report/entries/drift.ts";
 import { asSensitive, describePlannedDrift } from "../../core/report/entries/planned-drift.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
+import { driftIdentity } from "../../core/state/status/drift-entries.ts";
+import type { DriftStatus } from "../../core/state/status/status-document.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";

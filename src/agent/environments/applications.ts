@@ -1,3 +1,10 @@
+import type { Declaration } from "../../core/children/declarations/declarations.ts";
+import {
+  declareToolObject,
+  readToolObject,
+  TOOLS,
+} from "../../core/children/declarations/tools.ts";
+import { withInheritedAccess } from "../../core/children/settings/inheritance.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {
   restoreBraces,
@@ -6,9 +13,6 @@ import {
 import { findUrlReadAtPullRequest } from "../../core/compat/argocd/set-mapping.ts";
 import { isSameRepository } from "../../core/compat/repositories.ts";
 import { type SourceConfig, toolChildDefaultsOf } from "../../core/config/agent-config.ts";
-import type { Declaration } from "../../core/config/children/declarations.ts";
-import { withInheritedAccess } from "../../core/config/children/inheritance.ts";
-import { declareToolObject, readToolObject, TOOLS } from "../../core/config/children/tools.ts";
 import {
   type ListedPullRequest,
   pullRequestKey,

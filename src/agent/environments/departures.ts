@@ -1,6 +1,6 @@
+import type { StateOwners } from "../../core/children/settings/names.ts";
+import { listRecordedEnvironments } from "../../core/children/settings/record.ts";
 import type { PullRequestOrigin } from "../../core/config/agent-config.ts";
-import type { StateOwners } from "../../core/config/children/names.ts";
-import { listRecordedEnvironments } from "../../core/config/children/record.ts";
 import {
   type ListedPullRequest,
   pullRequestKey,

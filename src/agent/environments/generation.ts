@@ -1,5 +1,5 @@
+import type { Declaration } from "../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declaration } from "../../core/config/children/declarations.ts";
 import type { ListedPullRequest } from "../../core/config/environments/pull-request.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { RenderOptions } from "../source/render/outputs.ts";

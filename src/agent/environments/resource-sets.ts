@@ -1,3 +1,4 @@
+import type { Declaration } from "../../core/children/declarations/declarations.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {
   environmentsSchema,
@@ -10,7 +11,6 @@ import { findClusterSources } from "../../core/compat/flux/resource-set-sources.
 import { toTemplateRequests } from "../../core/compat/flux/resource-set-templates.ts";
 import { toStackName } from "../../core/compat/stack-name.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declaration } from "../../core/config/children/declarations.ts";
 import {
   type ListedPullRequest,
   TEXT_IS_SYNTAX,

@@ -1,12 +1,12 @@
 import { dequal } from "dequal";
-import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
-import { listsPullRequests } from "../../core/compat/argocd/application-set/pull-requests.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
 import type {
   Declaration,
   Declarations,
   SetEnvironments,
-} from "../../core/config/children/declarations.ts";
+} from "../../core/children/declarations/declarations.ts";
+import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
+import { listsPullRequests } from "../../core/compat/argocd/application-set/pull-requests.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import {
   type ListedPullRequest,
   pullRequestKey,

@@ -1,20 +1,20 @@
 import { dequal } from "dequal";
+import type { SetEnvironments } from "../../core/children/declarations/declarations.ts";
+import { explainFullSet } from "../../core/children/settings/environments.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { SetEnvironments } from "../../core/config/children/declarations.ts";
-import { explainFullSet } from "../../core/config/children/environments.ts";
 import {
   type ListedPullRequest,
   pullRequestKey,
 } from "../../core/config/environments/pull-request.ts";
 import { environmentKeyOf } from "../../core/config/environments/settings.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   describeEndedEnvironment,
   describeEnvironment,
   type EnvironmentState,
 } from "../../core/report/history/environment-status.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { EnvironmentForge } from "../../ports/environment-forge.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,11 +1,11 @@
 import { dequal } from "dequal";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import {
   type AwaitedDependent,
   listAwaitedDependents,
-} from "../../core/report/documents/status-predicates.ts";
+} from "../../core/state/status/status-predicates.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 
 /** Connects a stack's automatic rollback with those of other stacks, across `lockstep` gates. */

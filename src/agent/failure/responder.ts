@@ -1,15 +1,7 @@
 import { dequal } from "dequal";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import {
-  parseFailure,
-  type Revert,
-  type StoredFailure,
-  type UnresolvedFailure,
-  updateFailure,
-} from "../../core/plan/inventory/stored-failure.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import {
   DEFAULT_ON_FAILURE_AFTER_MS,
@@ -24,8 +16,17 @@ import {
 } from "../../core/release/response/obstacles.ts";
 import { listAwaitedByHelm } from "../../core/release/response/remediation.ts";
 import { decideFailureResponse, type FailedRollout } from "../../core/release/response/response.ts";
-import { isUndoneCleared, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
+import {
+  parseFailure,
+  type Revert,
+  type StoredFailure,
+  type UnresolvedFailure,
+  updateFailure,
+} from "../../core/state/records/stored-failure.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { isUndoneCleared, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";

@@ -1,10 +1,10 @@
-import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
 import {
   type DocumentRef,
   declarationRefOf,
   findDeclaringDocuments,
-} from "../../core/config/children/declaring-objects.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+} from "../../core/children/declarations/declaring-objects.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
 import { compareDocuments } from "../../core/manifests/files/document-merge.ts";
 import { entriesInFootprint, TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";

@@ -1,24 +1,25 @@
 import { dequal } from "dequal";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import {
-  parseFailure,
-  type Revert,
-  type UnresolvedFailure,
-  updateFailure,
-} from "../../core/plan/inventory/stored-failure.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { TAKEN_OVER } from "../../core/release/response/obstacles.ts";
 import { findRevertScope, narrowFailure } from "../../core/release/response/revert-scope.ts";
-import { recordedCommit } from "../../core/report/documents/named-commit.ts";
-import { isUndoneCleared } from "../../core/report/documents/rollout-record.ts";
 import {
   BOTH_FAIL_COMMENT,
   describeRevertPullRequest,
   RECOVERY_COMMENT,
   type RevertedStack,
 } from "../../core/report/messages/revert.ts";
+import {
+  parseFailure,
+  type Revert,
+  type UnresolvedFailure,
+  updateFailure,
+} from "../../core/state/records/stored-failure.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { recordedCommit } from "../../core/state/status/named-commit.ts";
+import { isUndoneCleared } from "../../core/state/status/rollout-record.ts";
 import {
   BranchPullRequest,
   incidentBranchOf,

@@ -6,7 +6,6 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { annotationOf, isTerminating, refOf, uidOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
-import { scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
 import { chooseMode, modeInManifest } from "../../core/plan/model/mode.ts";
 import {
   keysOf,
@@ -15,6 +14,7 @@ import {
   type Snapshot,
 } from "../../core/plan/model/snapshot.ts";
 import { findOwner } from "../../core/plan/policy/owner.ts";
+import { scopeOf, unionScopes } from "../../core/state/inventory/apply-set.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";

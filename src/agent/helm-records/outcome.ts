@@ -1,5 +1,5 @@
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { RolloutProgress } from "../../core/report/history/observation.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 
 export type ReleaseOutcome = "deployed" | "failed" | "failed-late";
 

@@ -3,18 +3,18 @@ import {
   expiryText,
   explainUnproposed,
   renderHotfixPullRequest,
-} from "../../core/drift/proposals/hotfix.ts";
+} from "../../core/edits/proposals/hotfix.ts";
 import {
   driftIdentity,
   type ProposalList,
   type ProposedDrift,
-} from "../../core/drift/proposals/proposal.ts";
-import { updateProposals } from "../../core/drift/proposals/tracking.ts";
+} from "../../core/edits/proposals/proposal.ts";
+import { updateProposals } from "../../core/edits/proposals/tracking.ts";
 import { canonicalText } from "../../core/model/object/json.ts";
 import type { HotfixObservation } from "../../core/plan/hotfixes/lifecycle.ts";
 import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { toCandidates } from "../edits/candidates.ts";
 import {
   BranchPullRequest,

@@ -1,7 +1,7 @@
-import { leaseNameOf, recordedLeaseNameOf } from "../../core/config/children/lease-name.ts";
+import { leaseNameOf, recordedLeaseNameOf } from "../../core/config/lease-name.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
-import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
+import { assessAgentLiveness } from "../../core/state/objects/agent-liveness.ts";
+import { leaseRef } from "../../core/state/objects/state-config-map.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";

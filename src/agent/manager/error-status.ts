@@ -1,8 +1,8 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { AgentError } from "../../core/model/base/errors.ts";
-import { lastWriteTimeOf } from "../../core/plan/inventory/agent-liveness.ts";
-import { readStatus, renderStatusText } from "../../core/plan/inventory/stored-status.ts";
-import { withVerdict } from "../../core/report/verdict/assessment.ts";
+import { lastWriteTimeOf } from "../../core/state/objects/agent-liveness.ts";
+import { readStatus, renderStatusText } from "../../core/state/records/stored-status.ts";
+import { withVerdict } from "../../core/state/verdict/assessment.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { StateStore } from "../state/store.ts";
 import { initialStatus } from "./live-view.ts";

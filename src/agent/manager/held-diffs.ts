@@ -7,7 +7,7 @@ import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { diffManifests } from "../../core/report/diff/change.ts";
-import type { ObjectDiff } from "../../core/report/documents/status-document.ts";
+import type { ObjectDiff } from "../../core/state/status/status-document.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 export type HeldDiffs = ReadonlyMap<string, ObjectDiff | undefined>;

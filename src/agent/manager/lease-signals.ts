@@ -1,5 +1,6 @@
-import { leaseNameOf } from "../../core/config/children/lease-name.ts";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
+import { leaseNameOf } from "../../core/config/lease-name.ts";
 import { formatRefusalSignal } from "../../core/report/status/refusal-signal.ts";
 import type { LeaseSignals } from "../../ports/lease-port.ts";
 import type { StackRegistry } from "../stacks/registry.ts";

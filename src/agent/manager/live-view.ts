@@ -1,14 +1,9 @@
 import { accessNamespaceOf } from "../../core/config/access/stack-namespace.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { type AgentError, InternalError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { memoize, once } from "../../core/model/base/memoize.ts";
 import type { Masked, OutputMask } from "../../core/model/masking/output-mask.ts";
-import { formatTreeHistory } from "../../core/plan/inventory/tree-history.ts";
-import { atCommit } from "../../core/report/documents/named-commit.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { linksOf } from "../../core/report/messages/forge-urls.ts";
 import type {
   PageDocument,
@@ -17,9 +12,13 @@ import type {
   PassStepRecord,
 } from "../../core/report/page-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { withVerdict } from "../../core/report/verdict/assessment.ts";
 import { describeGraph } from "../../core/rollout/graph/document.ts";
 import type { Edge, Graph } from "../../core/rollout/graph/model/edge.ts";
+import { formatTreeHistory } from "../../core/state/rollback/tree-history.ts";
+import { atCommit } from "../../core/state/status/named-commit.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
+import { withVerdict } from "../../core/state/verdict/assessment.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";

@@ -1,7 +1,7 @@
 import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";

@@ -1,9 +1,9 @@
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { pollScheduleOf } from "../../core/config/values/schedule.ts";
 import { AgentError, ClusterError, InternalError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";

@@ -2,8 +2,8 @@ import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { Slots } from "../../core/model/base/slots.ts";
 import { parseTime } from "../../core/model/base/time.ts";
 import { type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
-import { countReceipts } from "../../core/plan/inventory/receipts.ts";
 import { findWriteTime } from "../../core/rollout/write-times.ts";
+import { countReceipts } from "../../core/state/records/receipts.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** How long a stack waits for the lists of its objects before it queues up like any other. */

@@ -1,9 +1,8 @@
 import { dequal } from "dequal";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
-import { promotionKey } from "../../core/plan/stacks/stack-set.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
+import { promotionKey } from "../../core/config/stack-set.ts";
 import { type SharedPromotion, sharePromotion } from "../../core/report/commits/promotion.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 
 /** Gives each stack's page the promotion that it takes part in, such as its parent's. */
 export class PromotionView {

@@ -12,11 +12,11 @@ import { Memos } from "../../core/model/base/memoize.ts";
 import { listAt, textAt } from "../../core/model/object/json.ts";
 import { podTemplateOrPodOf } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import type { RecentCommits } from "../../core/report/commits/stack.ts";
 import { type BranchReport, selectReportBranches } from "../../core/report/fleet/status-file.ts";
 import { summarizeCommit } from "../../core/report/history/transitions.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** For how long the fleet's reports, and a failure to read Git, are reused. */

@@ -1,11 +1,11 @@
+import { configureFromState, findChildrenFromState } from "../../core/children/recorded.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { configureFromState, findChildrenFromState } from "../../core/config/children/recorded.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { haveSameItems, Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import { StateWatch } from "../children/state-watch.ts";
 import { namedSelection } from "../runtime/selections.ts";

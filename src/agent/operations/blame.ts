@@ -18,10 +18,10 @@ import {
 } from "../../core/model/object/object-id.ts";
 import { buildDesiredObject } from "../../core/plan/desired/desired-object.ts";
 import { findUnmanagedPathInputs } from "../../core/plan/desired/unmanaged-paths.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Blame } from "../../core/report/documents/blame.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { type BlameInput, describeBlame } from "../../core/report/status/blame.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import { listAutoscalers } from "../cache/autoscalers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";

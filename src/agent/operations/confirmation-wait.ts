@@ -1,6 +1,6 @@
-import { findUnconfirmedCommit } from "../../core/report/documents/actions.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { childStateOf } from "../../core/report/status/children.ts";
+import { findUnconfirmedCommit } from "../../core/state/status/actions.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readStoredStatus } from "../state/stored-status.ts";
 

@@ -1,7 +1,7 @@
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { modeOf } from "../../core/plan/model/mode.ts";
+import { describeConsumers } from "../../core/report/consumers.ts";
 import type { StackConsumers } from "../../core/report/documents/consumers.ts";
-import { describeConsumers } from "../../core/rollout/restart/consumers.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import { type UnknownResult, unknownResultWithGitErrors, withDefaultNamespace } from "./blame.ts";

@@ -1,24 +1,20 @@
-import { declaresChildren } from "../../core/config/children/tree.ts";
-import { STATE_VERSION, stateVersionOf } from "../../core/migration/state.ts";
-import { parseUpgrade } from "../../core/migration/upgrade-record.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
+import { trimActions } from "../../core/report/history/approvals.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { STATE_VERSION, stateVersionOf } from "../../core/state/migration/state.ts";
+import { parseUpgrade } from "../../core/state/migration/upgrade-record.ts";
 import {
   activeSuspension,
   endsBefore,
   type Suspension,
   withRevision,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus, saysInSync } from "../../core/plan/inventory/stored-status.ts";
-import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
-import {
-  describeAction,
-  parseActions,
-  type StackAction,
-} from "../../core/report/documents/actions.ts";
-import type { ChangedStack } from "../../core/report/documents/named-commit.ts";
-import { trimActions } from "../../core/report/history/approvals.ts";
-import { emptyStatus } from "../../core/report/status/empty-status.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { readStatus, saysInSync } from "../../core/state/records/stored-status.ts";
+import { readTreeHistory } from "../../core/state/rollback/tree-history.ts";
+import { describeAction, parseActions, type StackAction } from "../../core/state/status/actions.ts";
+import type { ChangedStack } from "../../core/state/status/named-commit.ts";
 import { APPROVED_STACKS_MAX } from "../reconcile/manual-sync.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 

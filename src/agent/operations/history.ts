@@ -1,17 +1,17 @@
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
+import { mergeRollouts } from "../../core/report/history/branch-files.ts";
+import { commitUrl, compareUrl, linksOf } from "../../core/report/messages/forge-urls.ts";
+import { findCommitRange } from "../../core/report/messages/rollouts.ts";
 import {
   findLastGood,
   parseRollouts,
   ROLLOUTS_MAX,
-} from "../../core/plan/inventory/rollout-history.ts";
-import { withChildrenOnly, withObserved } from "../../core/plan/inventory/tree-history.ts";
-import { parseActions } from "../../core/report/documents/actions.ts";
-import type { ListedRollout, StackHistory } from "../../core/report/documents/history-document.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import { mergeRollouts } from "../../core/report/history/branch-files.ts";
-import { commitUrl, compareUrl, linksOf } from "../../core/report/messages/forge-urls.ts";
-import { findCommitRange } from "../../core/report/messages/rollouts.ts";
+} from "../../core/state/records/rollout-history.ts";
+import { withChildrenOnly, withObserved } from "../../core/state/rollback/tree-history.ts";
+import { parseActions } from "../../core/state/status/actions.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import { openHistoryBranch } from "../publish/history.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import type { StackSetup } from "../runtime/setup.ts";

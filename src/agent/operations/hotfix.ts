@@ -7,7 +7,7 @@ import {
   serializeHotfixes,
 } from "../../core/plan/hotfixes/records.ts";
 import type { HotfixRequest } from "../../core/plan/model/hotfix.ts";
-import type { HotfixStatus } from "../../core/report/documents/incident-status.ts";
+import type { HotfixStatus } from "../../core/state/status/incident-status.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause, withDeadline } from "../runtime/timers.ts";
 import { readStatusWithLiveness } from "./status.ts";

@@ -1,16 +1,15 @@
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
-import { markAdopted } from "../../core/drift/log/adopted.ts";
-import { entriesOf, listEdits } from "../../core/drift/log/edit-log.ts";
-import { listPastEdits } from "../../core/drift/log/views.ts";
+import { markAdopted } from "../../core/edits/log/adopted.ts";
+import { entriesOf, listEdits } from "../../core/edits/log/edit-log.ts";
+import { listPastEdits } from "../../core/edits/log/views.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import {
   countPlannedPrunes,
   listDeletions,
@@ -18,8 +17,10 @@ import {
   type PruneCount,
 } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
-import type { ErrorStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import type { ErrorStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { findConfirmingStack } from "../children/prune-totals.ts";
 import { readWithheldEdits } from "../disclosure/edit-secret.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";

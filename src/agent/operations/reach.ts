@@ -1,9 +1,10 @@
 import { dequal } from "dequal";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { type StackTree } from "../../core/children/tree.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
 import { readChanges } from "../children/affected-children.ts";
 import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";

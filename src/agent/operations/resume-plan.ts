@@ -1,9 +1,9 @@
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { activeSuspension } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { activeSuspension } from "../../core/state/objects/state-config-map.ts";
+import { parseRollback, type StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { resolveTree } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { isKnownUnchanged } from "../source/comparer.ts";

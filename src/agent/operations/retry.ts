@@ -1,12 +1,12 @@
 import { escapePathComponent } from "fast-json-patch";
+import { listText } from "../../core/model/base/text.ts";
+import { resourceVersionOf } from "../../core/model/object/live-object.ts";
 import {
   hasFailed,
   parseHookState,
   RETRY_HOOKS_ANNOTATION,
-} from "../../core/manifests/hooks/state.ts";
-import { listText } from "../../core/model/base/text.ts";
-import { resourceVersionOf } from "../../core/model/object/live-object.ts";
-import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
+} from "../../core/rollout/hooks/state.ts";
+import { listFailedHooks } from "../../core/state/status/status-predicates.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import type { ActionOutcome } from "./controls.ts";

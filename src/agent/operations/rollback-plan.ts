@@ -1,8 +1,8 @@
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import type { StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { resolveTree } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { StackRegistry } from "../stacks/registry.ts";

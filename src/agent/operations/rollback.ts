@@ -1,24 +1,24 @@
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
-import {
-  chooseRollback,
-  type RollbackRequest,
-  storeRollback,
-} from "../../core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import { readTreeHistory } from "../../core/plan/inventory/tree-history.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   awaitsOnlyUnchanged,
   listUnreadyIfApplied,
 } from "../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
-import { reasonOfError } from "../../core/report/verdict/reasons.ts";
+import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { parseRollback, type StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import {
+  chooseRollback,
+  type RollbackRequest,
+  storeRollback,
+} from "../../core/state/rollback/rollback-target.ts";
+import { readTreeHistory } from "../../core/state/rollback/tree-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
+import { reasonOfError } from "../../core/state/verdict/reasons.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { pause } from "../runtime/timers.ts";
 import { readIsAgentExpected, readStatusWithLiveness } from "./status.ts";

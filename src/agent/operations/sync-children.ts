@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { ClusterError, InternalError } from "../../core/model/base/errors.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { RunnableStack } from "../manager/managed-stack.ts";
 import { type ManagerPorts, StackManager } from "../manager/manager.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";

@@ -1,15 +1,15 @@
-import { leaseNameOf } from "../../core/config/children/lease-name.ts";
+import { leaseNameOf } from "../../core/config/lease-name.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
+import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import {
   isHeldByUpgrade,
   isTipRejected,
   withoutReady,
-} from "../../core/report/documents/status-predicates.ts";
-import { explainCause } from "../../core/report/messages/blockers.ts";
-import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
-import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
-import { assess, withVerdict } from "../../core/report/verdict/assessment.ts";
+} from "../../core/state/status/status-predicates.ts";
+import { assess, withVerdict } from "../../core/state/verdict/assessment.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";

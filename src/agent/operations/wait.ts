@@ -1,7 +1,7 @@
 import { AgentError, SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { isPinned } from "../../core/report/documents/holds.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { isPinned } from "../../core/state/status/holds.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { isStackOff, isTipRejected } from "../../core/state/status/status-predicates.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { pause } from "../runtime/timers.ts";

@@ -2,13 +2,13 @@ import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { type JsonObject, listAt } from "../../core/model/object/json.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
-import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { StackDisown } from "../../core/report/documents/disown-document.ts";
 import {
   findWaveOwners,
   WAVE_FINALIZER,
   waveOwnerRemovalPatch,
 } from "../../core/rollout/restart/wave-owners.ts";
+import { isMember } from "../../core/state/inventory/membership.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import { readLive } from "../runtime/reads.ts";

@@ -3,7 +3,7 @@ import { followsBranch } from "../../core/config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import { truncate } from "../../core/model/base/text.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";

@@ -2,8 +2,6 @@ import { LRUCache } from "lru-cache";
 import type { ChangeLog } from "../../core/changes/log.ts";
 import { ForgeError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   changesOwnObjects,
   findChangedDescendants,
@@ -22,6 +20,8 @@ import {
   toDescription,
 } from "../../core/report/history/commit-status.ts";
 import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";
+import type { StateConfigMap } from "../../core/state/objects/state-config-map.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ForgePort, PostedStatus } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";

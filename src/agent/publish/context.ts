@@ -1,5 +1,5 @@
 import type { Masked } from "../../core/model/masking/output-mask.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -4,23 +4,22 @@ import { joinSentences } from "../../core/model/base/sentences.ts";
 import { listText } from "../../core/model/base/text.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectPlan } from "../../core/plan/model/plan.ts";
-import { fieldKey, isRevertDelayed } from "../../core/report/documents/drift-entries.ts";
+import { explainSkip } from "../../core/plan/model/skip.ts";
+import { explainHeld } from "../../core/report/messages/blockers.ts";
+import { explainAction, explainDriftWithoutValues } from "../../core/report/messages/drift.ts";
+import { explainRestart } from "../../core/report/messages/outcomes.ts";
+import type { PassSummary, PassSummaryInput } from "../../core/report/status/summary.ts";
+import { fieldKey, isRevertDelayed } from "../../core/state/status/drift-entries.ts";
 import type {
   DriftStatus,
   FightStatus,
   ObjectStatus,
   RestartStatus,
   StackStatus,
-} from "../../core/report/documents/status-document.ts";
-import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
-import {
-  explainAction,
-  explainDriftWithoutValues,
-  explainFight,
-} from "../../core/report/messages/drift.ts";
-import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
-import { explainRestart, explainSkip } from "../../core/report/messages/outcomes.ts";
-import type { PassSummary, PassSummaryInput } from "../../core/report/status/summary.ts";
+} from "../../core/state/status/status-document.ts";
+import { explainFight } from "../../core/state/wording/fights.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/state/wording/objects.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { findIncidentEvents, type ObjectEvent } from "./incident-events.ts";

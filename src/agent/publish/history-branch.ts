@@ -1,5 +1,3 @@
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import {
   appendRollouts,
   type HistoryLocation,
@@ -11,6 +9,8 @@ import {
   parseIndex,
 } from "../../core/report/history/branch-files.ts";
 import type { LinkedStack } from "../../core/report/messages/forge-urls.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ReportBranchChange, ReportBranchPort } from "../../ports/report-branch-port.ts";
 
 interface Branch extends Pick<ReportBranchPort, "readFiles"> {

@@ -1,13 +1,13 @@
-import { rootNameOf } from "../../core/config/children/tree.ts";
-import { hideInRollout, PrivateValues } from "../../core/drift/proposals/private-values.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
+import { hideInRollout, PrivateValues } from "../../core/edits/proposals/private-values.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
+import { linksOf } from "../../core/report/messages/forge-urls.ts";
 import {
   countUnreported,
   reportedRolloutsMarkerOf,
   UNREPORTED_MAX,
-} from "../../core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import { linksOf } from "../../core/report/messages/forge-urls.ts";
+} from "../../core/state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";

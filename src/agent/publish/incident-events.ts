@@ -1,12 +1,12 @@
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { findChangedObjects } from "../../core/report/documents/status-predicates.ts";
 import {
   explainRollback,
   noteHotfix,
   noteRollback,
   noteText,
 } from "../../core/report/messages/incidents.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { findChangedObjects } from "../../core/state/status/status-predicates.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 
 /** An Event, with the id of its object. */

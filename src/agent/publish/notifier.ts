@@ -1,24 +1,24 @@
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
-import {
-  activeSuspension,
-  type StateConfigMap,
-  type StoredState,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { parseFailure } from "../../core/plan/inventory/stored-failure.ts";
-import { findChange, findRecordedChange } from "../../core/report/documents/named-commit.ts";
+import { limitDetails, limitLine } from "../../core/notifications/details.ts";
+import { parseNotified, serializeNotified } from "../../core/notifications/notified.ts";
+import { type StackView, StateChanges } from "../../core/notifications/state-changes.ts";
 import {
   type Change,
   EVENTS_WITH_SUBJECT,
   type Notification,
   selectsStack,
 } from "../../core/report/documents/notification.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
-import { limitDetails, limitLine } from "../../core/report/notifications/details.ts";
-import { parseNotified, serializeNotified } from "../../core/report/notifications/notified.ts";
-import { type StackView, StateChanges } from "../../core/report/notifications/state-changes.ts";
+import {
+  activeSuspension,
+  type StateConfigMap,
+  type StoredState,
+} from "../../core/state/objects/state-config-map.ts";
+import { parseFailure } from "../../core/state/records/stored-failure.ts";
+import { findChange, findRecordedChange } from "../../core/state/status/named-commit.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { DriftStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";

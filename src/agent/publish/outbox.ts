@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import type { Masked } from "../../core/model/masking/output-mask.ts";
 import { type Notification, selectsStack } from "../../core/report/documents/notification.ts";
 import { commitPageUrl } from "../../core/report/messages/forge-urls.ts";

@@ -1,30 +1,30 @@
-import { entriesOf, type LoggedField, listEdits } from "../../core/drift/log/edit-log.ts";
+import { entriesOf, type LoggedField, listEdits } from "../../core/edits/log/edit-log.ts";
 import {
   concernsReport,
   listUnreported,
   markReported,
   toDriftStatus,
   type UnreportedEdits,
-} from "../../core/drift/log/views.ts";
-import { hideBlockerDetails, hideValues } from "../../core/drift/proposals/private-values.ts";
-import { SourceError } from "../../core/model/base/errors.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
-import { parseJson } from "../../core/model/object/json.ts";
-import { driftIdentity } from "../../core/report/documents/drift-entries.ts";
-import type { DriftReport } from "../../core/report/documents/drift-report.ts";
-import { redactEntry } from "../../core/report/documents/redaction.ts";
-import type { DriftStatus } from "../../core/report/documents/status-document.ts";
-import { withholdInEntry } from "../../core/report/entries/drift.ts";
-import { parseReport } from "../../core/report/json-report.ts";
-import { removedReportMessage } from "../../core/report/messages/report-commits.ts";
+} from "../../core/edits/log/views.ts";
+import { hideBlockerDetails, hideValues } from "../../core/edits/proposals/private-values.ts";
+import { parseReport } from "../../core/edits/report/json-report.ts";
 import {
   ENDED_ENTRIES_MAX,
   mayBeUrgent,
   planReport,
   type ReportDecision,
   reportPaths,
-} from "../../core/report/plan.ts";
+} from "../../core/edits/report/plan.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { redactEntry } from "../../core/model/masking/redaction.ts";
+import { parseJson } from "../../core/model/object/json.ts";
+import type { DriftReport } from "../../core/report/documents/drift-report.ts";
+import { withholdInEntry } from "../../core/report/entries/drift.ts";
+import { removedReportMessage } from "../../core/report/messages/report-commits.ts";
 import { type Graph, NO_CALLS } from "../../core/rollout/graph/model/edge.ts";
+import { driftIdentity } from "../../core/state/status/drift-entries.ts";
+import type { DriftStatus } from "../../core/state/status/status-document.ts";
 import type { StackEditLog } from "../edits/stack-edit-log.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";

@@ -1,8 +1,8 @@
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
 import { summarizeChildren, withChildren } from "../../core/report/status/children.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
 import { type ParentRecord, pinFor } from "../children/parent-record.ts";
 import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";

@@ -1,10 +1,7 @@
 import {
   listChangedChildren,
   listRelocatedChildren,
-} from "../../core/config/children/newest-declarations.ts";
-import { serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { findOwnRollout, indexOfRollout } from "../../core/plan/inventory/tree-history.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+} from "../../core/children/declarations/newest-declarations.ts";
 import {
   type ChildRollout,
   findChildRollouts,
@@ -13,6 +10,9 @@ import {
 } from "../../core/report/history/children.ts";
 import { computeChildrenOnly } from "../../core/report/history/children-only.ts";
 import type { RolloutOrigin } from "../../core/report/history/transitions.ts";
+import { serializeRollouts } from "../../core/state/records/rollout-history.ts";
+import { findOwnRollout, indexOfRollout } from "../../core/state/rollback/tree-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ParentRecord } from "../children/parent-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";

@@ -1,5 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { listHealthCheckRefs } from "../../core/config/health-checks.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import {
   apiVersionOf,
@@ -7,12 +8,11 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import type { HealthCheckStatus } from "../../core/report/documents/health-check-status.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { findRecovery } from "../../core/rollout/crashes/recovery.ts";
 import { assessHealth } from "../../core/rollout/health/health.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { HealthCheckStatus } from "../../core/state/status/health-check-status.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";

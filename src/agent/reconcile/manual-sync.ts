@@ -1,12 +1,12 @@
+import { isApprovedAlone } from "../../core/children/settings/holds.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isApprovedAlone } from "../../core/config/children/holds.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
-import { NO_SYNC_REQUEST, parsePausedSync } from "../../core/plan/inventory/sync-request.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { isTolerated, type ObjectPlan, type Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import { findConfirmation } from "../../core/report/documents/actions.ts";
-import type { OrphanStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { NO_SYNC_REQUEST, parsePausedSync } from "../../core/state/records/sync-request.ts";
+import { findConfirmation } from "../../core/state/status/actions.ts";
+import type { OrphanStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";

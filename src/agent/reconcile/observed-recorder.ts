@@ -1,10 +1,8 @@
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { preciseTime } from "../../core/model/base/period.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { serializeRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { withObserved } from "../../core/plan/inventory/tree-history.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { advanceRollout, findNextJudgementTime } from "../../core/release/judgement/advance.ts";
@@ -30,11 +28,13 @@ import {
   listStartedHooks,
   withoutHealthyTime,
 } from "../../core/release/observed/views.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { assessProgress, findChanges } from "../../core/report/history/observation.ts";
 import { isMigration, listDigests, type Tasks } from "../../core/report/history/tasks.ts";
 import { addChanges, beginRollout } from "../../core/report/history/transitions.ts";
+import { serializeRollouts } from "../../core/state/records/rollout-history.ts";
+import { withObserved } from "../../core/state/rollback/tree-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";

@@ -1,6 +1,7 @@
 import { listChangesUpTo } from "../../core/changes/log.ts";
-import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { type StackTree } from "../../core/children/tree.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 

@@ -1,8 +1,8 @@
+import type { StackSet } from "../../core/config/stack-set.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { Planner } from "../../core/plan/planner.ts";
-import type { StackSet } from "../../core/plan/stacks/stack-set.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { PassStep } from "../apply/executor.ts";
 import type { checkOut, readManifests } from "../source/checkout.ts";
 import type { StackWaits } from "../stacks/registry.ts";

@@ -1,5 +1,5 @@
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { SourceTracker } from "../source/tracker.ts";

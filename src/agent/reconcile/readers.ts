@@ -1,8 +1,8 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import type { StateConfigMap } from "../../core/plan/inventory/state-config-map.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { PassSummary } from "../../core/report/status/summary.ts";
+import type { StateConfigMap } from "../../core/state/objects/state-config-map.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { StackEditLog } from "../edits/stack-edit-log.ts";
 import { FailureResponder } from "../failure/responder.ts";

@@ -1,11 +1,11 @@
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { earliest } from "../../core/plan/model/plan.ts";
 import { Planner } from "../../core/plan/planner.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import { findWriteTime } from "../../core/rollout/write-times.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
 import { hasRollbackChanged } from "../../core/target/target.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import { Announcer } from "../apply/announcer.ts";

@@ -1,17 +1,17 @@
 import { intern } from "../../core/model/base/text.ts";
 import { recordData } from "../../core/plan/data/uses.ts";
-import { type ApplySetScope, scopeOf, unionScopes } from "../../core/plan/inventory/apply-set.ts";
+import { listMemberOrphans } from "../../core/plan/model/plan.ts";
+import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
+import { type ApplySetScope, scopeOf, unionScopes } from "../../core/state/inventory/apply-set.ts";
 import {
   isSameStoredState,
   type StoredState,
   withRevision,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { renderStatusText, saysInSync } from "../../core/plan/inventory/stored-status.ts";
-import { listMemberOrphans } from "../../core/plan/model/plan.ts";
-import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
-import { atCommit } from "../../core/report/documents/named-commit.ts";
-import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { renderStatusText, saysInSync } from "../../core/state/records/stored-status.ts";
+import { atCommit } from "../../core/state/status/named-commit.ts";
+import type { DriftStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
 import type { Announcer } from "../apply/announcer.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";

@@ -1,7 +1,7 @@
-import { listFailed } from "../../core/plan/inventory/stored-failure.ts";
-import { changeOf } from "../../core/report/documents/named-commit.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import type { RolloutOrigin } from "../../core/report/history/transitions.ts";
+import { listFailed } from "../../core/state/records/stored-failure.ts";
+import { changeOf } from "../../core/state/status/named-commit.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import { type Comparer, isKnownUnchanged } from "../source/comparer.ts";
 
 const OBJECTS_MAX = 20;

@@ -1,6 +1,5 @@
-import type { AnalysisCheck } from "../../core/config/agent-config.ts";
+import { type AnalysisCheck, rootNameOf } from "../../core/config/agent-config.ts";
 import { objectKeyOfCheck } from "../../core/config/analysis.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
 import { memoizeScan, once } from "../../core/model/base/memoize.ts";
 import { isBuiltInKind } from "../../core/model/object/kind-family.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
@@ -14,13 +13,13 @@ import {
   withinMsOf,
 } from "../../core/release/judgement/observation.ts";
 import { assessPromotionHealth } from "../../core/release/promotion/obstacles.ts";
-import type { WatchedCheck } from "../../core/report/documents/judgement.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isSettled } from "../../core/report/documents/status-predicates.ts";
 import { assessPrimary } from "../../core/rollout/owned/primary.ts";
 import { findPodRevisions } from "../../core/rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
+import type { WatchedCheck } from "../../core/state/status/judgement.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { isSettled } from "../../core/state/status/status-predicates.ts";
 import { CheckRunner } from "../analysis/check-runner.ts";
 import type { ChangeTracker } from "../changes/tracker.ts";
 import { isAwaitingPromotion } from "../publish/promotion/awaited.ts";

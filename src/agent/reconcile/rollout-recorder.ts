@@ -1,18 +1,9 @@
 import { digestDeclarations, mayContainSecret } from "../../core/changes/content.ts";
 import { describeRolloutChange, withChanges } from "../../core/changes/status-fields.ts";
 import { withSuspects } from "../../core/changes/suspects.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
-import { waitedSinceField } from "../../core/plan/inventory/child-rollback.ts";
-import {
-  countUnreported,
-  reparseRollouts,
-  serializeRollouts,
-} from "../../core/plan/inventory/rollout-history.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import {
   advanceRollout,
@@ -25,8 +16,6 @@ import { pauseHealthyTime } from "../../core/release/judgement/healthy-time.ts";
 import type { RolloutObservation } from "../../core/release/judgement/observation.ts";
 import { beginWatch } from "../../core/release/judgement/watch.ts";
 import { watchWrites } from "../../core/release/judgement/writes.ts";
-import { isGoodRollout, type RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   assessFamilyProgress,
   type ChildRollout,
@@ -64,6 +53,17 @@ import {
 } from "../../core/report/history/transitions.ts";
 import { withUndone } from "../../core/report/history/undone.ts";
 import { addWellRuns } from "../../core/report/history/well-runs.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
+import {
+  countUnreported,
+  reparseRollouts,
+  serializeRollouts,
+} from "../../core/state/records/rollout-history.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { waitedSinceField } from "../../core/state/rollback/child-rollback.ts";
+import { withChildrenOnly } from "../../core/state/rollback/tree-history.ts";
+import { isGoodRollout, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
 import type { SourceTracker } from "../source/tracker.ts";

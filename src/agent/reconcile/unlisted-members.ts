@@ -2,8 +2,8 @@
 // normal where the kind never was, but proves nothing where the stack had a member.
 
 import { kindKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import type { ApplySetScope } from "../../core/plan/inventory/apply-set.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { ApplySetScope } from "../../core/state/inventory/apply-set.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import type { RevisionIndex } from "../cache/revision-index.ts";
 import { isMemberSelection, kindKeyOf } from "../runtime/selections.ts";

@@ -1,5 +1,5 @@
 import { gunzipSync, gzipSync } from "node:zlib";
-import { findStateConflict } from "../../core/config/children/names.ts";
+import { findStateConflict } from "../../core/children/settings/names.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import { parseAuthentic, REVISION_FORMAT } from "../../core/revisions/codec.ts";

@@ -1,10 +1,10 @@
+import { needsDefaultBranch } from "../../core/children/declarations/default-branch.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
 import { entriesInFootprint, type Footprint } from "../../core/manifests/files/footprint.ts";
 import { DIGEST_VERSION } from "../../core/manifests/inputs/render-digest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
-import { STATE_VERSION } from "../../core/migration/state.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
+import { STATE_VERSION } from "../../core/state/migration/state.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { findChildFolders } from "../source/render/declarations.ts";
 

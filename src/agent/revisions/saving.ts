@@ -1,4 +1,4 @@
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { encodeDeclarations, encodeDetails, encodeObjects } from "../../core/revisions/codec.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";

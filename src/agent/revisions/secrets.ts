@@ -3,7 +3,7 @@ import { revisionIndexName } from "../../core/model/base/stack-object-name.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
 import type { ObjectRef } from "../../core/model/object/object-id.ts";
-import { isRevisionSecret } from "../../core/plan/inventory/revision-secret.ts";
+import { isRevisionSecret } from "../../core/state/objects/revision-secret.ts";
 import type { ClusterPort, WriteGuard } from "../../ports/cluster-port.ts";
 import { retryConflicts } from "../runtime/errors.ts";
 import { readLive, readOrElse } from "../runtime/reads.ts";

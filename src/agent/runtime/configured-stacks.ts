@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
+import type { StackTree } from "../../core/children/tree.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { StackTree } from "../../core/config/children/tree.ts";
+import { StackSet } from "../../core/config/stack-set.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import { StackSet } from "../../core/plan/stacks/stack-set.ts";
 
 /**
  * The stacks of the configuration, which can be replaced while they run. The stacks of a process share one

@@ -1,11 +1,11 @@
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { withMissingRule } from "../../core/model/base/denial.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import {
   describeMissingPermissions,
   markServiceAccountDenial,
 } from "../../core/report/messages/permissions.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 

@@ -1,10 +1,9 @@
 import { readSettings } from "../../core/compat/argocd/settings.ts";
 import type { HealthConfig } from "../../core/config/agent-config.ts";
-import type { HealthScript } from "../../core/config/surroundings/model.ts";
 import type { ArgoObject } from "../../core/config/surroundings/objects.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import { findScript } from "../../core/rollout/health/script.ts";
+import { findScript, type HealthScript } from "../../core/rollout/health/script.ts";
 import {
   decidesReadiness,
   type HealthRule,

@@ -1,4 +1,5 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
   type AgentConfig,
@@ -8,24 +9,24 @@ import {
   type IgnoreRuleConfig,
   type StackConfig,
 } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
+import { compileHealth } from "../../core/config/health-rules.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
 import { compileManagerPattern } from "../../core/drift/ownership/rules/field-managers.ts";
-import type { ProposalRules } from "../../core/drift/proposals/tracking.ts";
 import type { IgnoreRule } from "../../core/drift/unmanaged/unmanaged-path.ts";
+import type { ProposalRules } from "../../core/edits/proposals/tracking.ts";
 import type { Cryptography } from "../../core/model/base/cryptography.ts";
 import type { Digest } from "../../core/model/base/digest.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { KnownCredentials } from "../../core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../core/model/masking/output-mask.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
-import { applySetId } from "../../core/plan/inventory/apply-set.ts";
-import { stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";
-import type { DesiredState, StackRules } from "../../core/plan/model/snapshot.ts";
-import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
+import type { StackRules } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { indexPodTemplatePaths, type RestartRules } from "../../core/rollout/restart/rules.ts";
+import { applySetId } from "../../core/state/inventory/apply-set.ts";
+import { stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { ContentKeysPort } from "../../ports/content-keys-port.ts";

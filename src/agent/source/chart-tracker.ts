@@ -14,9 +14,8 @@ import {
 import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import type { Problem } from "../../core/model/base/problem.ts";
-import type { ChartStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeValidationError, type Problem } from "../../core/model/base/problem.ts";
+import type { ChartStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { renderersOf } from "./stack-renderer.ts";

@@ -1,9 +1,10 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
-import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import {
   type Declarations,
   scanUnreadDeclaration,
-} from "../../core/config/children/declarations.ts";
+} from "../../core/children/declarations/declarations.ts";
+import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { compileHealth } from "../../core/config/health-rules.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { Digests } from "../../core/manifests/inputs/render-digest.ts";
 import {
@@ -18,7 +19,6 @@ import type { Parsed, Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { kindKey, parseKind } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
-import { compileHealth } from "../../core/rollout/health/configured-rules.ts";
 import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";

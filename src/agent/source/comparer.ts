@@ -11,7 +11,7 @@ import {
   findAwaitedFix,
   keepsUndoneChange,
 } from "../../core/release/response/awaited-fix.ts";
-import type { AwaitedFix } from "../../core/report/documents/incident-status.ts";
+import type { AwaitedFix } from "../../core/state/status/incident-status.ts";
 import type { ChangedStacks, CommitWithInputs } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";

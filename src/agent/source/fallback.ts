@@ -1,9 +1,9 @@
+import { appliedSettingsKey, hasPlaceholderSettings } from "../../core/children/settings/record.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { appliedSettingsKey, hasPlaceholderSettings } from "../../core/config/children/record.ts";
 import { hasFloatingVersion } from "../../core/manifests/render/published-chart.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { hasMoved } from "../../core/report/history/transitions.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { locationOf } from "./revision.ts";
 

@@ -1,8 +1,8 @@
 import { dequal } from "dequal";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { listChangedChildren } from "../../core/children/declarations/newest-declarations.ts";
+import { holdsDeclarations } from "../../core/children/settings/holds.ts";
 import type { ToolObject } from "../../core/compat/tool.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { holdsDeclarations } from "../../core/config/children/holds.ts";
-import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { listText } from "../../core/model/base/text.ts";
@@ -13,7 +13,7 @@ import { isStoredAs } from "../../core/plan/desired/live-match.ts";
 import {
   parseHeldDeclarations,
   type StoredDeclarations,
-} from "../../core/plan/inventory/held-declarations.ts";
+} from "../../core/state/records/held-declarations.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";

@@ -2,8 +2,8 @@ import type { SourceConfig, StackConfig } from "../../core/config/agent-config.t
 import { followsBranch, rangeOf } from "../../core/config/git/ref.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { hasRolledBack } from "../../core/plan/inventory/rollout-history.ts";
-import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { hasRolledBack } from "../../core/state/records/rollout-history.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject, type StateStore } from "../state/store.ts";

@@ -19,15 +19,15 @@ import {
 import { type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
-import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
 import {
   INPUTS_LABEL,
   inputsSecretId,
   isInputsSecret,
-} from "../../core/plan/inventory/inputs-secret.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { type StoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+} from "../../core/state/objects/inputs-secret.ts";
+import { type StoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { CHILD_LABELS } from "../../core/state/records/child-record.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";

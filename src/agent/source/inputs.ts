@@ -13,7 +13,7 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
 import type { CheckOutOptions, Checkout } from "./checkout.ts";
 import {
   InputHistory,

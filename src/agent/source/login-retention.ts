@@ -1,9 +1,9 @@
 import { dequal } from "dequal";
-import { appliedSettingsKey } from "../../core/config/children/record.ts";
+import { appliedSettingsKey } from "../../core/children/settings/record.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
-import { parseLogins, type StoredLogins } from "../../core/plan/inventory/stored-logins.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { parseLogins, type StoredLogins } from "../../core/state/records/stored-logins.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import type { checkOut } from "./checkout.ts";

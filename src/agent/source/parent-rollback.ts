@@ -1,12 +1,12 @@
-import { findChildTarget, listUndoneInChild } from "../../core/plan/inventory/child-rollback.ts";
-import { findEnds, storeRollback } from "../../core/plan/inventory/rollback-target.ts";
 import {
   parseRollback,
   rollbackKeyOf,
   type StoredRollback,
-} from "../../core/plan/inventory/stored-rollback.ts";
-import { withChildrenOnly } from "../../core/plan/inventory/tree-history.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+} from "../../core/state/records/stored-rollback.ts";
+import { findChildTarget, listUndoneInChild } from "../../core/state/rollback/child-rollback.ts";
+import { findEnds, storeRollback } from "../../core/state/rollback/rollback-target.ts";
+import { withChildrenOnly } from "../../core/state/rollback/tree-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { CommitWithInputs, ParentRollback, PinForChildren } from "../../core/target/facts.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";

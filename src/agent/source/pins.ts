@@ -1,14 +1,11 @@
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { memoizeLast } from "../../core/model/base/memoize.ts";
 import { listText, shortCommit } from "../../core/model/base/text.ts";
-import {
-  type ChildrenAhead,
-  parseChildrenAhead,
-} from "../../core/plan/inventory/children-ahead.ts";
-import { parseRollback, type StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { NO_SYNC_REQUEST } from "../../core/plan/inventory/sync-request.ts";
+import { type ChildrenAhead, parseChildrenAhead } from "../../core/state/records/children-ahead.ts";
+import { parseRollback, type StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import { NO_SYNC_REQUEST } from "../../core/state/records/sync-request.ts";
 import type { ActivationFacts, PinForChildren, WindowDecision } from "../../core/target/facts.ts";
 import { inheritRollback } from "../../core/target/inheritance.ts";
 import type { TargetNeed } from "../../core/target/target.ts";

@@ -1,8 +1,8 @@
 import { hasDigestVersion } from "../../core/manifests/inputs/render-digest.ts";
 import { RenderError } from "../../core/manifests/render/error.ts";
 import { withLiveEdits } from "../../core/plan/desired/live-release.ts";
-import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import { findLive, type Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";

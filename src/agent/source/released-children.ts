@@ -4,7 +4,7 @@ import {
   type Declarations,
   findChild,
   haveSameSettings,
-} from "../../core/config/children/declarations.ts";
+} from "../../core/children/declarations/declarations.ts";
 import type { StateStore } from "../state/store.ts";
 import type { Comparer } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";

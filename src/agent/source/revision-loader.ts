@@ -1,13 +1,14 @@
 import { dequal } from "dequal";
 import { createContentDigest } from "../../core/changes/content.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { type Manifest, withoutSideHooks } from "../../core/manifests/manifest.ts";
 import { type ResolvedInput, unpinnedKeyOf } from "../../core/manifests/render/unpinned.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { describeValidationError } from "../../core/model/base/problem.ts";
 import { withEditedValues } from "../../core/plan/desired/live-release.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
-import { describeValidationError } from "../../core/report/messages/errors.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
 import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";

@@ -5,10 +5,10 @@ import { splitDigest } from "../../core/manifests/render/published-chart.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseHotfixes } from "../../core/plan/hotfixes/records.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { listFailed } from "../../core/plan/inventory/stored-failure.ts";
-import type { InputsBaseline, StoredRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { isCauseHotfixed } from "../../core/report/documents/incident-status.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { listFailed } from "../../core/state/records/stored-failure.ts";
+import type { InputsBaseline, StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import { isCauseHotfixed } from "../../core/state/status/incident-status.ts";
 import type {
   ChangedStacks,
   CommitWithInputs,

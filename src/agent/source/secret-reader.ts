@@ -15,7 +15,7 @@ import { ClusterError, SourceError, tolerate } from "../../core/model/base/error
 import { credentialsInSecret } from "../../core/model/masking/secret-credentials.ts";
 import { type JsonObject, objectAt, textAt } from "../../core/model/object/json.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
-import { isStoreSecret } from "../../core/plan/inventory/revision-secret.ts";
+import { isStoreSecret } from "../../core/state/objects/revision-secret.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { SecretReader } from "../../ports/secret-reader.ts";
 import { readLive } from "../runtime/reads.ts";

@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { needsDefaultBranch } from "../../core/config/children/default-branch.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { needsDefaultBranch } from "../../core/children/declarations/default-branch.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";

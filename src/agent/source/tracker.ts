@@ -1,12 +1,13 @@
 import { contentIdOf } from "../../core/changes/content.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
-import { PrivateValues } from "../../core/drift/proposals/private-values.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { PrivateValues } from "../../core/edits/proposals/private-values.ts";
 import { hasGeneratedFields } from "../../core/manifests/inputs/render-digest.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import type { DesiredState, Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { ActivationFacts, LatestFacts } from "../../core/target/facts.ts";
 import {
   activeOf,

@@ -4,16 +4,7 @@ import {
   manifestsByKey,
   pairChangedManifests,
 } from "../../core/changes/content.ts";
-import { findReinstallTime } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import {
-  coverageOf,
-  FULL_HOLD,
-  HELD_KEYS_MAX,
-  parseUpgrade,
-  type StoredHold,
-  type StoredUpgrade,
-} from "../../core/migration/upgrade-record.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
@@ -23,8 +14,17 @@ import {
   type ReviewedPass,
   withReleased,
 } from "../../core/plan/upgrade/narrowing.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { hasUpgradeHold, isTipRejected } from "../../core/report/documents/status-predicates.ts";
+import { findReinstallTime } from "../../core/rollout/hooks/state.ts";
+import {
+  coverageOf,
+  FULL_HOLD,
+  HELD_KEYS_MAX,
+  parseUpgrade,
+  type StoredHold,
+  type StoredUpgrade,
+} from "../../core/state/migration/upgrade-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { hasUpgradeHold, isTipRejected } from "../../core/state/status/status-predicates.ts";
 import type { CommitWithInputs } from "../../core/target/facts.ts";
 import type { Pin } from "../../core/target/target.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";

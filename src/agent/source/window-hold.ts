@@ -1,15 +1,12 @@
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
-import {
-  HELD_STACK_PREFIX,
-  type RolloutRecord,
-} from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import type { WindowHoldStatus } from "../../core/state/status/incident-status.ts";
+import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type {
   ChangedStacks,
   CommitWithInputs,

@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { type Controller, GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import {

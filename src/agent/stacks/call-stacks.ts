@@ -1,5 +1,6 @@
 import { arePeers } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { AgentError, tolerate } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
@@ -9,14 +10,13 @@ import type {
   ForeignPodChange,
   ForeignWait,
 } from "../../core/plan/model/foreign-calls.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import {
   describePinnedPodChange,
   findUnfinishedPodChange,
 } from "../../core/plan/stacks/target-change.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { listCallers } from "../../core/rollout/graph/calls/open-addresses.ts";
 import type { Verdict } from "../../core/rollout/verdict.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { hasTipFailed } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";

@@ -1,4 +1,4 @@
-import { pathsInDeclaration } from "../../core/config/children/declarations.ts";
+import { pathsInDeclaration } from "../../core/children/declarations/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ChangeFamily } from "../changes/tracker.ts";

@@ -3,7 +3,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { ObjectPlan, Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { readChanges } from "../children/affected-children.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { StackRegistry } from "./registry.ts";

@@ -1,22 +1,22 @@
 import { mayReadStack } from "../../core/config/access/policy.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
+import { descendsFrom, type StackSet } from "../../core/config/stack-set.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
-import type { DesiredState, Snapshot, StackWait } from "../../core/plan/model/snapshot.ts";
+import type { Snapshot, StackWait } from "../../core/plan/model/snapshot.ts";
 import {
   checkDependency,
   createStackWait,
   type Dependency,
 } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom, type StackSet } from "../../core/plan/stacks/stack-set.ts";
 import { limitWaveWait } from "../../core/plan/stacks/sync-wave.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
 import type { NewData } from "../children/probable-moves.ts";
 import { readMoveWaits } from "../children/stored-moves.ts";
 import type { StackSetup } from "../runtime/setup.ts";

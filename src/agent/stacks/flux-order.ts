@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { descendsFrom, followSameRef } from "../../core/config/stack-set.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
 import {
   isJudged,
@@ -7,7 +8,6 @@ import {
   type UnfinishedStack,
 } from "../../core/plan/stacks/flux-readiness.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { ClearedCommit } from "./cleared-commit.ts";
 import type { StackRegistry } from "./registry.ts";

@@ -1,5 +1,5 @@
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { mayReadStack } from "../../core/config/access/policy.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { type Verdict, waiting } from "../../core/rollout/verdict.ts";
 import type { StackSetup } from "../runtime/setup.ts";

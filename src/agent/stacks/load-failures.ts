@@ -1,6 +1,6 @@
+import { type Declaration, declaredPathOf } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
-import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
 import { repositoryKey } from "../../core/config/values/git.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import { isJsonList, isJsonObject, type Json, textAt } from "../../core/model/object/json.ts";

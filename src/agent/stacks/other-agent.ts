@@ -1,13 +1,14 @@
 import { dequal } from "dequal";
-import { predecessorsOf } from "../../core/config/children/tools.ts";
-import { rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
+import { predecessorsOf } from "../../core/children/declarations/tools.ts";
+import { type StackTree } from "../../core/children/tree.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
-import type { OtherAgentStatus } from "../../core/report/documents/status-document.ts";
+import type { OtherAgentStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { AgentActivity } from "./agent-activity.ts";

@@ -1,9 +1,8 @@
 import { mayReadStack } from "../../core/config/access/policy.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
-import { type DataRecord, parseDataRecord } from "../../core/plan/inventory/stored-data.ts";
+import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
+import { type DataRecord, parseDataRecord } from "../../core/state/records/stored-data.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "../state/store.ts";
 import type { StackRegistry } from "./registry.ts";

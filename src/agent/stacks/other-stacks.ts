@@ -1,12 +1,12 @@
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { hasTakenFilesOf } from "../../core/children/settings/renames.ts";
+import { findSuspensionInGit } from "../../core/children/suspension.ts";
 import { mayOverlap, mayReadStack, mayTakeFrom } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { hasTakenFilesOf } from "../../core/config/children/renames.ts";
-import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
-import { declaresChildren } from "../../core/config/children/tree.ts";
+import { descendsFrom, followSameRef, type StackSet } from "../../core/config/stack-set.ts";
 import { AgentError, tolerate } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   type ForeignObject,
   keysOf,
@@ -30,11 +30,11 @@ import type {
   StackWithLoadProblem,
 } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom, followSameRef, type StackSet } from "../../core/plan/stacks/stack-set.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
 import { kindAndNamespaceOf } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";

@@ -1,20 +1,17 @@
 import { LRUCache } from "lru-cache";
+import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
-import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
 import { findUnproven } from "../../core/release/judgement/workloads.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import {
-  type AwaitedDependent,
-  withoutReady,
-} from "../../core/report/documents/status-predicates.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
 import { LOST_READINESS } from "../../core/rollout/crashes/outage.ts";
 import { failed, type Verdict } from "../../core/rollout/verdict.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { type AwaitedDependent, withoutReady } from "../../core/state/status/status-predicates.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";

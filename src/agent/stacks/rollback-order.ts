@@ -1,12 +1,12 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
-import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
+import type { RollbackStatus } from "../../core/state/status/incident-status.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
 import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { isSameDataObject } from "../../core/manifests/inputs/data-objects.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import { hasTipFailed } from "../../core/target/target.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { clusterSourcesOf } from "../source/input-sources.ts";

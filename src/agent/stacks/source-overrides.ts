@@ -1,9 +1,10 @@
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import type { DesiredState, StackWait } from "../../core/plan/model/snapshot.ts";
+import type { StackWait } from "../../core/plan/model/snapshot.ts";
 import { applyOverrides } from "../../core/plan/stacks/overrides.ts";
 import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { checkOutSettingsOf } from "../source/checkout.ts";

@@ -7,13 +7,13 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
+import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import {
   EMPTY_STORED_STATE,
   readStoredState,
   type StoredState,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { parseLogins } from "../../core/plan/inventory/stored-logins.ts";
-import type { LoadFault } from "../../core/rollout/messages/prune.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { parseLogins } from "../../core/state/records/stored-logins.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "../source/checkout.ts";

@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { type Children } from "../../core/children/tree.ts";
 import { mayOverlap } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Declarations } from "../../core/config/children/declarations.ts";
-import { type Children, declaresChildren } from "../../core/config/children/tree.ts";
+import { descendsFrom, followSameRef } from "../../core/config/stack-set.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
-import { descendsFrom, followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";

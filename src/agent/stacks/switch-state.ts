@@ -1,10 +1,10 @@
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import {
   readStoredState,
   type StoredState,
   stateConfigMapId,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { isLeftToTool, parseSwitchRecord } from "../../core/plan/inventory/switch-record.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { isLeftToTool, parseSwitchRecord } from "../../core/state/records/switch-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { readStateObject } from "../state/store.ts";

@@ -1,11 +1,11 @@
 import { declarationsByName } from "../../core/changes/content.ts";
+import { listChangedChildren } from "../../core/children/declarations/newest-declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { listChangedChildren } from "../../core/config/children/newest-declarations.ts";
+import { followSameRef } from "../../core/config/stack-set.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import { keysOf } from "../../core/plan/model/snapshot.ts";
 import type { PossibleScope } from "../../core/plan/stacks/possible-scope.ts";
-import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import { findTip } from "./load-failures.ts";
 import type { SearchInput } from "./possible-scope-reader.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";

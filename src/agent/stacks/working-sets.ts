@@ -1,5 +1,5 @@
 import { LRUCache } from "lru-cache";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 
 /** A child with more objects always keeps its working set, because building it again would be slow. */
 const SMALL_CHILD_OBJECTS_MAX = 100;

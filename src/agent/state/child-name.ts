@@ -1,12 +1,12 @@
+import { findStateConflict } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { findStateConflict } from "../../core/config/children/names.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
 import type { ObjectId } from "../../core/model/object/object-id.ts";
-import { CHILD_LABELS } from "../../core/plan/inventory/child-record.ts";
-import { inputsSecretId } from "../../core/plan/inventory/inputs-secret.ts";
+import { inputsSecretId } from "../../core/state/objects/inputs-secret.ts";
+import { CHILD_LABELS } from "../../core/state/records/child-record.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isPinned } from "../../core/report/documents/holds.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { isPinned } from "../../core/state/status/holds.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { readStoredStatus } from "./stored-status.ts";
 

@@ -10,7 +10,7 @@ import {
   formatControls,
   parseControls,
   renderControlsLease,
-} from "../../core/plan/inventory/controls.ts";
+} from "../../core/state/objects/controls.ts";
 import type { ClusterPort, WriteGuard } from "../../ports/cluster-port.ts";
 import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,20 +1,15 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isApprovedWithParent } from "../../core/config/children/holds.ts";
-import { hasPlaceholderSettings } from "../../core/config/children/record.ts";
-import { findSuspensionInGit } from "../../core/config/children/suspension.ts";
-import { declaresChildren, rootNameOf, type StackTree } from "../../core/config/children/tree.ts";
-import { parseUpgrade } from "../../core/migration/upgrade-record.ts";
+import { isApprovedWithParent } from "../../core/children/settings/holds.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { hasPlaceholderSettings } from "../../core/children/settings/record.ts";
+import { findSuspensionInGit } from "../../core/children/suspension.ts";
+import { type StackTree } from "../../core/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import type { ClusterError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { requireClusterName } from "../../core/plan/inventory/cluster-name.ts";
-import { parseHeldDeclarations } from "../../core/plan/inventory/held-declarations.ts";
-import {
-  countUnreported,
-  fastForward,
-  parseRollouts,
-  serializeRollouts,
-} from "../../core/plan/inventory/rollout-history.ts";
+import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
+import { parseUpgrade } from "../../core/state/migration/upgrade-record.ts";
+import { requireClusterName } from "../../core/state/objects/cluster-name.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -23,15 +18,21 @@ import {
   type StoredState,
   type Suspension,
   stateConfigMapId,
-} from "../../core/plan/inventory/state-config-map.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { parseHeldDeclarations } from "../../core/state/records/held-declarations.ts";
+import {
+  countUnreported,
+  fastForward,
+  parseRollouts,
+  serializeRollouts,
+} from "../../core/state/records/rollout-history.ts";
 import {
   keepsRollback,
   markRollback,
   type StoredRollback,
-} from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
+} from "../../core/state/records/stored-rollback.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";

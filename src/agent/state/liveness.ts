@@ -1,19 +1,18 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { leaseNameOf } from "../../core/config/children/lease-name.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
+import { leaseNameOf } from "../../core/config/lease-name.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { annotationOf } from "../../core/model/object/live-object.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
+import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
 import {
   assessAgentLiveness,
   isHeld,
   isWrittenByEarlierLeader,
   wasHeldByCommand,
-} from "../../core/plan/inventory/agent-liveness.ts";
-import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
-import { withVerdict } from "../../core/report/verdict/assessment.ts";
+} from "../../core/state/objects/agent-liveness.ts";
+import { leaseRef } from "../../core/state/objects/state-config-map.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withVerdict } from "../../core/state/verdict/assessment.ts";
 import { SIGNAL_PREFIX } from "../../ports/lease-port.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,6 +1,6 @@
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import { groupLeaseNamesOf, leaseNameOf } from "../../core/config/children/lease-name.ts";
-import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
+import { groupLeaseNamesOf, leaseNameOf } from "../../core/config/lease-name.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { NO_LEASE, type Term } from "../runtime/term.ts";
 import { Timer, untilAborted } from "../runtime/timers.ts";

@@ -1,5 +1,5 @@
+import { appliedSettingsKey, chooseRecord } from "../../core/children/settings/record.ts";
 import { describeSourcePath } from "../../core/config/agent-config.ts";
-import { appliedSettingsKey, chooseRecord } from "../../core/config/children/record.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { ClusterError, type ClusterErrorCode } from "../../core/model/base/errors.ts";
 import { intern } from "../../core/model/base/text.ts";
@@ -12,15 +12,15 @@ import {
   parseKind,
 } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
+import type { JobResults } from "../../core/plan/model/snapshot.ts";
 import {
   ANY_KIND,
   type ApplySetScope,
   isWithinScope,
   unionScopes,
-} from "../../core/plan/inventory/apply-set.ts";
-import { requireClusterName } from "../../core/plan/inventory/cluster-name.ts";
-import { maskStoredState } from "../../core/plan/inventory/masked-state.ts";
-import { type ParsedRollouts, reparseRollouts } from "../../core/plan/inventory/rollout-history.ts";
+} from "../../core/state/inventory/apply-set.ts";
+import { requireClusterName } from "../../core/state/objects/cluster-name.ts";
+import { maskStoredState } from "../../core/state/objects/masked-state.ts";
 import {
   activeSuspension,
   EMPTY_STORED_STATE,
@@ -36,12 +36,12 @@ import {
   type Suspension,
   stateConfigMapId,
   withRevision,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { markRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import type { JobResults } from "../../core/plan/model/snapshot.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { type ParsedRollouts, reparseRollouts } from "../../core/state/records/rollout-history.ts";
+import { markRollback } from "../../core/state/records/stored-rollback.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ClusterPort, WatchState } from "../../ports/cluster-port.ts";
 import { CONFLICTS_MAX } from "../runtime/errors.ts";
 import { readOrElse } from "../runtime/reads.ts";

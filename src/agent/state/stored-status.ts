@@ -1,15 +1,15 @@
-import { isStatusInherited } from "../../core/plan/inventory/agent-liveness.ts";
+import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { withSuspension } from "../../core/report/status/suspension.ts";
+import { isStatusInherited } from "../../core/state/objects/agent-liveness.ts";
 import {
   activeSuspension,
   readStoredState,
   type StoredState,
   stateConfigMapId,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../core/plan/inventory/stored-status.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { withSuspension } from "../../core/report/status/suspension.ts";
-import { withVerdict } from "../../core/report/verdict/assessment.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../core/state/records/stored-status.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { withVerdict } from "../../core/state/verdict/assessment.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Liveness } from "./liveness.ts";
 import { readStateObject } from "./store.ts";

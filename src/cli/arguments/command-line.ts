@@ -1,7 +1,7 @@
 import type { Command as Program } from "commander";
-import { parseDuration } from "../../core/config/values/duration.ts";
-import { CONVENTIONS, type ToolName } from "../../core/manifests/files/conventions.ts";
+import { CONVENTIONS, type ToolName } from "../../core/catalogue/delivery/tool-names.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { parseDuration } from "../../core/model/values/duration.ts";
 import type { SourceArgument } from "../../ports/source-locator.ts";
 
 /** The argument of `plan` and `sync`. */

@@ -1,5 +1,5 @@
-import { parseDuration } from "../../core/config/values/duration.ts";
 import { stackOfEditId } from "../../core/drift/disclosure/edit-id.ts";
+import { parseDuration } from "../../core/model/values/duration.ts";
 import { type CommandLine, STACK_NAME } from "./command-line.ts";
 import { readInstallChoices } from "./platform-options.ts";
 import {

@@ -1,5 +1,5 @@
-import { parseDuration } from "../../core/config/values/duration.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { parseDuration } from "../../core/model/values/duration.ts";
 import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
 import type { CommandDefinition } from "./definitions.ts";

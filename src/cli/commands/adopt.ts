@@ -5,17 +5,17 @@ import { findUndoneCommits } from "../../agent/adopt/undone-commits.ts";
 import { readWithheldEdits } from "../../agent/disclosure/edit-secret.ts";
 import { type AdoptableDrifts, findAdoptableDrifts } from "../../agent/operations/preview.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { followSameRef } from "../../core/config/stack-set.ts";
 import type { AdoptableDrift, Adoption, UnadoptedDrift } from "../../core/drift/adopt/adoption.ts";
 import { stackOfEditId } from "../../core/drift/disclosure/edit-id.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import { groupIntoEdits } from "../../core/drift/edits.ts";
-import { isPartOfEdit } from "../../core/drift/proposals/candidates.ts";
+import { isPartOfEdit } from "../../core/edits/proposals/candidates.ts";
 import { uniqueBy } from "../../core/model/base/collections.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import { followSameRef } from "../../core/plan/stacks/stack-set.ts";
 import type {
   AdoptionDocument,
   StackAdoption,

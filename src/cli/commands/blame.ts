@@ -8,8 +8,8 @@ import type {
   SubresourceBlame,
   UnownedBlame,
 } from "../../core/report/documents/blame.ts";
-import { isSetByAgent } from "../../core/report/documents/drift-entries.ts";
 import { valueText } from "../../core/report/messages/drift.ts";
+import { isSetByAgent } from "../../core/state/status/drift-entries.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { ageText } from "../status/descriptions.ts";

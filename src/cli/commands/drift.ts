@@ -5,10 +5,10 @@ import type {
   DifferencesDocument,
   StackDifferences,
 } from "../../core/report/documents/difference.ts";
-import { isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { describeStoredDifferences } from "../../core/report/messages/differences.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
+import { isTipRejected } from "../../core/state/status/status-predicates.ts";
 import type { Invocation } from "../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
 import { driftAgeSuffix, driftDetailLines } from "../status/descriptions.ts";

@@ -7,7 +7,7 @@ import type { Parsed } from "../../core/model/base/problem.ts";
 import { formatTime, timeText } from "../../core/model/base/time.ts";
 import { labelOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, objectKey, parseObjectId } from "../../core/model/object/object-id.ts";
-import type { HotfixStatus } from "../../core/report/documents/incident-status.ts";
+import type { HotfixStatus } from "../../core/state/status/incident-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";

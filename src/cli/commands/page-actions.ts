@@ -16,21 +16,17 @@ import { requestRollback } from "../../agent/operations/rollback.ts";
 import { withDeadline } from "../../agent/runtime/timers.ts";
 import type { Action } from "../../core/config/access/verbs.ts";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { parseDuration } from "../../core/config/values/duration.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, shortCommit } from "../../core/model/base/text.ts";
 import { formatTime, timeText } from "../../core/model/base/time.ts";
-import { activeSuspension, type Suspension } from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
+import { parseDuration } from "../../core/model/values/duration.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
-import { describeActor, findConfirmation } from "../../core/report/documents/actions.ts";
-import {
-  nameChange,
-  nameRollout,
-  recordedCommit,
-} from "../../core/report/documents/named-commit.ts";
 import { describeApproval } from "../../core/report/messages/approval.ts";
+import { activeSuspension, type Suspension } from "../../core/state/objects/state-config-map.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { describeActor, findConfirmation } from "../../core/state/status/actions.ts";
+import { nameChange, nameRollout, recordedCommit } from "../../core/state/status/named-commit.ts";
 import type {
   ActionRequest,
   ActionResult,

@@ -1,7 +1,7 @@
 import type { Replica } from "../../agent/manager/replica.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../core/plan/model/snapshot.ts";
 import { joinCalls } from "../../core/plan/stacks/graph/calls.ts";
+import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { describeGraph, type GraphDocument } from "../../core/rollout/graph/document.ts";
 import type { Cycle, Graph } from "../../core/rollout/graph/model/edge.ts";
 import { modeInStack } from "../context/checkouts.ts";

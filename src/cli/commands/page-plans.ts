@@ -5,9 +5,9 @@ import {
   withStoredRollback,
 } from "../../agent/operations/preview.ts";
 import { pause, withDeadline } from "../../agent/runtime/timers.ts";
-import { isApprovedAlone } from "../../core/config/children/holds.ts";
+import { isApprovedAlone } from "../../core/children/settings/holds.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ActionResult } from "../../ports/stack-actions.ts";
 import { type ActionRun, checkReach, LIMITS, refuse } from "./page-run.ts";
 

@@ -4,8 +4,8 @@ import {
   previewStacks,
 } from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/source/window-hold.ts";
-import { listConversionWarnings } from "../../core/config/children/conversion.ts";
-import { rootNameOf } from "../../core/config/children/tree.ts";
+import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
+import { rootNameOf } from "../../core/config/agent-config.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
@@ -19,7 +19,6 @@ import {
   precedesSwitch,
   type StackContents,
 } from "../../core/report/diff/switch-effects.ts";
-import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { withCalls } from "../../core/report/status/calls.ts";
 import {
@@ -29,6 +28,7 @@ import {
 } from "../../core/report/status/children.ts";
 import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
 import { withReturnOrder } from "../../core/report/status/return-order.ts";
+import type { StackStatus, StatusDocument } from "../../core/state/status/status-document.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { OpenedStack } from "../context/command-context.ts";

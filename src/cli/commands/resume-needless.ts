@@ -1,4 +1,4 @@
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";

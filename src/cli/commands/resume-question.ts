@@ -1,6 +1,6 @@
 import { countText, shortCommit } from "../../core/model/base/text.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainUndone } from "../../core/report/messages/awaited-fix.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { CommandRun } from "../invocation/invocation.ts";
 import { askToGoOn } from "../output/question.ts";
 import { printable } from "../terminal/line.ts";

@@ -6,11 +6,11 @@ import { isLocalDemo, refuseOpenPage } from "../../core/config/access/open-page.
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
 import { urlOfListener } from "../../core/config/values/network.ts";
+import { reportPaths } from "../../core/edits/report/plan.ts";
 import { ClusterError, InternalError } from "../../core/model/base/errors.ts";
 import { shellQuote } from "../../core/model/base/shell-quote.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isStackOff } from "../../core/report/documents/status-predicates.ts";
-import { reportPaths } from "../../core/report/plan.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { isStackOff } from "../../core/state/status/status-predicates.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import { requireOwnCluster } from "../context/cluster-check.ts";
 import type { CommandContext, RunningEmbedded } from "../context/command-context.ts";

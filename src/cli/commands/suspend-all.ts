@@ -3,16 +3,16 @@ import { identityOfStack, requireStackInCluster } from "../../agent/operations/s
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { timeText } from "../../core/model/base/time.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import {
   activeSuspension,
   endsBefore,
   readStoredState,
   type StoredState,
   type Suspension,
-} from "../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
-import { recordedCommit } from "../../core/report/documents/named-commit.ts";
+} from "../../core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { recordedCommit } from "../../core/state/status/named-commit.ts";
 import type { ChildStateConfigMap } from "../context/children/recorded.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { deriveStackName } from "../../core/config/init/draft.ts";
 import { parseConfig } from "../../core/config/parsing/parser.ts";
 import { withoutUnset } from "../../core/config/values/settings.ts";
+import { deriveStackName } from "../../core/init/draft.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";

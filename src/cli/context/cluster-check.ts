@@ -1,7 +1,7 @@
 import { readOrElse } from "../../agent/runtime/reads.ts";
 import { type AgentConfig, clusterNamesOf } from "../../core/config/agent-config.ts";
-import { requireClusterName } from "../../core/plan/inventory/cluster-name.ts";
-import { readStoredState, stateConfigMapId } from "../../core/plan/inventory/state-config-map.ts";
+import { requireClusterName } from "../../core/state/objects/cluster-name.ts";
+import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 
 /**

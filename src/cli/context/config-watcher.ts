@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import pLimit from "p-limit";
 import { refuseOpenPage } from "../../core/config/access/open-page.ts";
-import { describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeValidationError } from "../../core/model/base/problem.ts";
 import type { CommandOptions } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
 import { type LoadedConfig, parseConfigFile } from "./config.ts";

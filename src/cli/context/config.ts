@@ -1,14 +1,15 @@
 import { resolve } from "node:path";
+import { declaresChildren } from "../../core/children/settings/names.ts";
+import { type StackTree } from "../../core/children/tree.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
-import { declaresChildren, type StackTree } from "../../core/config/children/tree.ts";
 import { configFileError, parseConfig } from "../../core/config/parsing/parser.ts";
 import { parseConfigWith } from "../../core/config/withheld/parser.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import { suggestionText, suggestKey } from "../../core/model/base/spelling.ts";
 import { listText } from "../../core/model/base/text.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import type { RecordedChild } from "../../core/plan/inventory/child-record.ts";
 import { explainMissing } from "../../core/report/messages/errors.ts";
+import type { RecordedChild } from "../../core/state/records/child-record.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import { type CommandOptions, ON_CALL_COMMANDS, type PreviewSource } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";

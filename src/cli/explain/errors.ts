@@ -1,4 +1,5 @@
 import { UNADOPTED_REASONS, type UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
+import { adviseOnError } from "../../core/model/base/error-advice.ts";
 import type {
   ClusterErrorCode,
   ForgeErrorCode,
@@ -7,7 +8,6 @@ import type {
 } from "../../core/model/base/errors.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { explainUnadopted } from "../../core/report/messages/adoption.ts";
-import { adviseOnError } from "../../core/report/messages/errors.ts";
 import type { CodeText } from "./topic.ts";
 
 /** Without `nextStep`, it is the advice that ends the error's own message. */

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { findRefusedKeys } from "../../core/config/children/spec.ts";
+import { findRefusedKeys } from "../../core/children/declarations/spec.ts";
 import { decodeIssueData } from "../../core/config/schema/fields.ts";
 import { configFileSchema } from "../../core/config/schema/schema.ts";
 import type { NamedTopic, Topic } from "./topic.ts";

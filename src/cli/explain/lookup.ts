@@ -1,5 +1,5 @@
 import { suggestKey } from "../../core/model/base/spelling.ts";
-import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
+import { PHASE_NAMES } from "../../core/state/wording/objects.ts";
 import { indexAnnotations } from "./annotations.ts";
 import { listErrorTexts, listUnadoptedTexts } from "./errors.ts";
 import { indexKeys } from "./keys.ts";

@@ -1,6 +1,6 @@
-import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
 import { REASONS } from "../../core/rollout/reasons.ts";
 import { STALL_REASONS } from "../../core/rollout/stall-reasons.ts";
+import type { ObjectStatus, Phase } from "../../core/state/status/status-document.ts";
 import type { CodeText } from "./topic.ts";
 
 const NOTHING = "Nothing.";

@@ -1,7 +1,7 @@
 import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import { NOTICE } from "../../ports/log-port.ts";
 import type { Command, CommandOf, CommandOptions } from "../arguments/command.ts";
 import { requireOwnCluster } from "../context/cluster-check.ts";

@@ -1,7 +1,7 @@
-import type { Problem } from "../../core/model/base/problem.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
-import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeValidationError, type Problem } from "../../core/model/base/problem.ts";
+import { describeApiError } from "../../core/report/messages/errors.ts";
 import { describeOnCallDenial } from "../../core/report/messages/permissions.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import { type CommandOptions, ON_CALL_COMMANDS } from "../arguments/command.ts";
 import { asTyped } from "../arguments/typed-flags.ts";
 import type { CommandContext } from "../context/command-context.ts";

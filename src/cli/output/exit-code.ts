@@ -1,7 +1,7 @@
-import type { StackStatus, StatusDocument } from "../../core/report/documents/status-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
-import { EFFECTS } from "../../core/report/verdict/effects.ts";
-import { reasonOfError } from "../../core/report/verdict/reasons.ts";
+import type { StackStatus, StatusDocument } from "../../core/state/status/status-document.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
+import { EFFECTS } from "../../core/state/verdict/effects.ts";
+import { reasonOfError } from "../../core/state/verdict/reasons.ts";
 
 /** The exit codes, for scripts. */
 export const EXIT_CODES = {

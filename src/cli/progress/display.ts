@@ -1,6 +1,6 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { CommandContext, Screen } from "../context/command-context.ts";
 import { wrapText } from "../terminal/fit.ts";
 import { openTerminalFrame } from "../terminal/frame.ts";

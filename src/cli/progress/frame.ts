@@ -1,12 +1,12 @@
 import { countText } from "../../core/model/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { isSettled, isStackOff } from "../../core/report/documents/status-predicates.ts";
-import { explainCause } from "../../core/report/messages/blockers.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { isSettled, isStackOff } from "../../core/state/status/status-predicates.ts";
 import {
   createObjectNamer,
   groupByTier,
   type ObjectNamer,
-} from "../../core/report/messages/objects.ts";
+} from "../../core/state/wording/objects.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import { describeBlocker } from "../status/descriptions.ts";
 import {
   findDeniedObjects,

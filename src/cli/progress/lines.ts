@@ -1,20 +1,6 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { nameChange } from "../../core/report/documents/named-commit.ts";
-import type {
-  DriftStatus,
-  ObjectStatus,
-  OrphanStatus,
-  Phase,
-  StackStatus,
-} from "../../core/report/documents/status-document.ts";
-import {
-  findChangedObjects,
-  isSettled,
-  isStackOff,
-} from "../../core/report/documents/status-predicates.ts";
-import { explainCause } from "../../core/report/messages/blockers.ts";
-import { explainCheck } from "../../core/report/messages/checks.ts";
+import { explainSkip } from "../../core/plan/model/skip.ts";
 import {
   approveCommand,
   explainRollback,
@@ -22,15 +8,29 @@ import {
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
+import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
+import { nameChange } from "../../core/state/status/named-commit.ts";
+import type {
+  DriftStatus,
+  ObjectStatus,
+  OrphanStatus,
+  Phase,
+  StackStatus,
+} from "../../core/state/status/status-document.ts";
+import {
+  findChangedObjects,
+  isSettled,
+  isStackOff,
+} from "../../core/state/status/status-predicates.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
+import { explainCheck } from "../../core/state/wording/checks.ts";
 import {
   createObjectNamer,
   describePhase,
   describeVersion,
   groupByTier,
-} from "../../core/report/messages/objects.ts";
-import { explainSkip } from "../../core/report/messages/outcomes.ts";
-import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
+} from "../../core/state/wording/objects.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import type { LogLevel } from "../../ports/log-port.ts";
 import {
   describeBlocker,

@@ -1,17 +1,19 @@
 import type { PassStep } from "../../agent/apply/executor.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import { findChangedObjects } from "../../core/report/documents/status-predicates.ts";
-import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { describeValidationError } from "../../core/model/base/problem.ts";
+import { explainHeld } from "../../core/report/messages/blockers.ts";
 import { explainDriftWithoutValues } from "../../core/report/messages/drift.ts";
-import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
-import { PHASE_NAMES } from "../../core/report/messages/objects.ts";
+import { describeApiError } from "../../core/report/messages/errors.ts";
 import { explainDataLoss } from "../../core/report/messages/outcomes.ts";
 import {
   describeMissingPermissions,
   isMissingPermission,
 } from "../../core/report/messages/permissions.ts";
 import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
-import { triageOne } from "../../core/report/verdict/triage.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { findChangedObjects } from "../../core/state/status/status-predicates.ts";
+import { triageOne } from "../../core/state/verdict/triage.ts";
+import { PHASE_NAMES } from "../../core/state/wording/objects.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
 import { describeNextStep, findDeniedObjects } from "../status/summary.ts";

@@ -1,7 +1,7 @@
 import { objectLogPath, stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import type { PageAddress } from "../../ports/page-client.ts";
 import { type CommandOptions, ON_CALL_COMMANDS } from "../arguments/command.ts";
 import { printable } from "../terminal/line.ts";

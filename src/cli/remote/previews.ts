@@ -1,5 +1,5 @@
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { renderStackGraphs } from "../../core/rollout/graph/diagram.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { renderPlanMarkdown } from "../commands/plan.ts";
 import { renderJson, showDocument } from "../output/document.ts";
 import { showValidationErrors } from "../output/errors.ts";

@@ -1,7 +1,7 @@
 import { endWaitForHolder } from "../../agent/operations/sync.ts";
 import { pause } from "../../agent/runtime/timers.ts";
 import type { Parsed, Problem } from "../../core/model/base/problem.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { SyncProgress } from "../commands/page-queries.ts";
 import { printSyncResult } from "../commands/sync/command.ts";

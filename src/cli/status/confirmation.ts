@@ -1,13 +1,13 @@
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { PlanEntry } from "../../core/report/diff/plan-blocks.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainHeld } from "../../core/report/messages/blockers.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import {
   explainDataLoss,
   explainOrphanOrigin,
   withoutConfirmationAdvice,
 } from "../../core/report/messages/outcomes.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import type { PlanParts } from "./plan-parts.ts";
 
 const DIFF_LINES_MAX = 200;

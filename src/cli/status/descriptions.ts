@@ -1,26 +1,27 @@
 import { joinSentences } from "../../core/model/base/sentences.ts";
 import { durationText } from "../../core/model/base/text.ts";
 import { driftLines } from "../../core/report/diff/drift.ts";
-import { findDriftTime } from "../../core/report/documents/drift-entries.ts";
-import type {
-  BlockerStatus,
-  DriftStatus,
-  ObjectStatus,
-  StackStatus,
-} from "../../core/report/documents/status-document.ts";
 import { explainRecovery } from "../../core/report/messages/adoption.ts";
-import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
+import { explainHeld } from "../../core/report/messages/blockers.ts";
 import {
   explainAction,
   explainDriftWithValues,
   explainUnmanagedPaths,
   hasLongChange,
 } from "../../core/report/messages/drift.ts";
-import type { ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainOrphan } from "../../core/report/messages/outcomes.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
 import { quoteWarning } from "../../core/rollout/owned/warning-event.ts";
+import { findDriftTime } from "../../core/state/status/drift-entries.ts";
+import type {
+  BlockerStatus,
+  DriftStatus,
+  ObjectStatus,
+  StackStatus,
+} from "../../core/state/status/status-document.ts";
+import type { ObjectNamer } from "../../core/state/wording/objects.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import type { Line } from "../terminal/line.ts";
 
 export interface TextOptions {

@@ -1,16 +1,17 @@
 import { countText } from "../../core/model/base/text.ts";
+import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import { describeChart } from "../../core/report/messages/chart.ts";
+import { ALLOW_HINT } from "../../core/report/messages/drift.ts";
+import { explainRestart } from "../../core/report/messages/outcomes.ts";
+import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type {
   FightStatus,
   RestartStatus,
   StackStatus,
-} from "../../core/report/documents/status-document.ts";
-import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
-import { describeChart } from "../../core/report/messages/chart.ts";
-import { CHECK_STATES, explainCheck } from "../../core/report/messages/checks.ts";
-import { ALLOW_HINT, explainFight } from "../../core/report/messages/drift.ts";
-import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
-import { explainRestart } from "../../core/report/messages/outcomes.ts";
-import { explainPromotion } from "../../core/report/messages/promotion.ts";
+} from "../../core/state/status/status-document.ts";
+import { CHECK_STATES, explainCheck } from "../../core/state/wording/checks.ts";
+import { explainFight } from "../../core/state/wording/fights.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/state/wording/objects.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 import {

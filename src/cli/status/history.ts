@@ -1,16 +1,9 @@
 import { durationText, shortCommit, truncate } from "../../core/model/base/text.ts";
-import { describeAction } from "../../core/report/documents/actions.ts";
 import type {
   HistoryDocument,
   ListedRollout,
   StackHistory,
 } from "../../core/report/documents/history-document.ts";
-import {
-  describeCommit,
-  headlineOf,
-  listNotableBlame,
-  nameRollout,
-} from "../../core/report/documents/named-commit.ts";
 import {
   authorOf,
   describeDuration,
@@ -19,6 +12,13 @@ import {
   describeWouldBeRollback,
   listRolloutNotes,
 } from "../../core/report/messages/rollouts.ts";
+import { describeAction } from "../../core/state/status/actions.ts";
+import {
+  describeCommit,
+  headlineOf,
+  listNotableBlame,
+  nameRollout,
+} from "../../core/state/status/named-commit.ts";
 import { warningLine } from "../output/warnings.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";

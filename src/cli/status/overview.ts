@@ -1,15 +1,15 @@
 import { countText, listText } from "../../core/model/base/text.ts";
-import type {
-  StackStatus,
-  StatusDocument,
-  WatchStatus,
-} from "../../core/report/documents/status-document.ts";
 import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { DETAILED_STACKS_MAX, describeSize } from "../../core/report/messages/overview.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
-import { type Need } from "../../core/report/verdict/concerns.ts";
-import { foldVictims, type Triaged } from "../../core/report/verdict/triage.ts";
+import type {
+  StackStatus,
+  StatusDocument,
+  WatchStatus,
+} from "../../core/state/status/status-document.ts";
+import { type Need } from "../../core/state/verdict/concerns.ts";
+import { foldVictims, type Triaged } from "../../core/state/verdict/triage.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";

@@ -10,20 +10,20 @@ import {
 import { orderPrunes } from "../../core/report/diff/prune-steps.ts";
 import { explainRolledBackPlan } from "../../core/report/diff/review.ts";
 import { orderSteps, type PlanSteps } from "../../core/report/diff/steps.ts";
-import { nameChange } from "../../core/report/documents/named-commit.ts";
-import type {
-  ObjectStatus,
-  StackStatus,
-  StatusDocument,
-} from "../../core/report/documents/status-document.ts";
-import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainHeld } from "../../core/report/messages/blockers.ts";
 import { listCallsTogether, nameCall } from "../../core/report/messages/calls.ts";
 import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainDataLoss, explainOrphanOrigin } from "../../core/report/messages/outcomes.ts";
 import { isInferred } from "../../core/rollout/graph/model/origin.ts";
+import { nameChange } from "../../core/state/status/named-commit.ts";
+import type {
+  ObjectStatus,
+  StackStatus,
+  StatusDocument,
+} from "../../core/state/status/status-document.ts";
+import { isStackOff, isTipRejected } from "../../core/state/status/status-predicates.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import { PLAIN, type View } from "../terminal/palette.ts";
 import { describeNotes, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";

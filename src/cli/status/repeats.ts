@@ -1,14 +1,14 @@
+import { describeState } from "../../core/report/messages/stack-state.ts";
+import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
+import { CHECK_FAILED, isSelfBlocker } from "../../core/rollout/verdict.ts";
 import type {
   BlockerStatus,
   ObjectStatus,
   StackStatus,
-} from "../../core/report/documents/status-document.ts";
-import { listFailedHooks } from "../../core/report/documents/status-predicates.ts";
-import { explainCheck, findFailedCheck } from "../../core/report/messages/checks.ts";
-import { createObjectNamer, withoutListedConditions } from "../../core/report/messages/objects.ts";
-import { describeState } from "../../core/report/messages/stack-state.ts";
-import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
-import { CHECK_FAILED, isSelfBlocker } from "../../core/rollout/verdict.ts";
+} from "../../core/state/status/status-document.ts";
+import { listFailedHooks } from "../../core/state/status/status-predicates.ts";
+import { explainCheck, findFailedCheck } from "../../core/state/wording/checks.ts";
+import { createObjectNamer, withoutListedConditions } from "../../core/state/wording/objects.ts";
 import { DRIFTS_MAX, FIGHTS_MAX } from "./findings.ts";
 import { withoutRepeatedErrors } from "./summary.ts";
 

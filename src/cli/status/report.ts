@@ -1,17 +1,17 @@
+import { listIncidentNotes } from "../../core/report/messages/incidents.ts";
 import type {
   ObjectStatus,
   Phase,
   StackStatus,
   StatusDocument,
-} from "../../core/report/documents/status-document.ts";
-import { isSettled } from "../../core/report/documents/status-predicates.ts";
-import { listIncidentNotes } from "../../core/report/messages/incidents.ts";
+} from "../../core/state/status/status-document.ts";
+import { isSettled } from "../../core/state/status/status-predicates.ts";
 import {
   createObjectNamer,
   describePhase,
   describeVersion,
   PHASE_NAMES,
-} from "../../core/report/messages/objects.ts";
+} from "../../core/state/wording/objects.ts";
 import { maxTextWidth, padText } from "../terminal/fit.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";

@@ -1,18 +1,19 @@
+import { describeValidationError } from "../../core/model/base/problem.ts";
 import { asSentence } from "../../core/model/base/sentences.ts";
 import { listText } from "../../core/model/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { nameChild } from "../../core/report/messages/child-names.ts";
-import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
+import { describeApiErrors } from "../../core/report/messages/errors.ts";
 import {
   type IncidentNote,
   noteText,
   onHoldCountsSuffix,
 } from "../../core/report/messages/incidents.ts";
-import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
 import { findNextStep } from "../../core/report/steps/next-step.ts";
-import { type Triaged, triage } from "../../core/report/verdict/triage.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { type Triaged, triage } from "../../core/state/verdict/triage.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/state/wording/objects.ts";
 import type { Line } from "../terminal/line.ts";
 import type { Tone } from "../terminal/palette.ts";
 

@@ -1,6 +1,6 @@
-import { changeOf } from "../report/documents/named-commit.ts";
-import { isGoodRollout, type RolloutRecord } from "../report/documents/rollout-record.ts";
-import type { CommitSummary } from "../report/documents/stack-change.ts";
+import { changeOf } from "../state/status/named-commit.ts";
+import { isGoodRollout, type RolloutRecord } from "../state/status/rollout-record.ts";
+import type { CommitSummary } from "../state/status/stack-change.ts";
 import {
   type ChangedObject,
   type ChangeLog,

@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
-import type { Declarations } from "../config/children/declarations.ts";
-import { listChangedChildren } from "../config/children/newest-declarations.ts";
+import type { Declarations } from "../children/declarations/declarations.ts";
+import { listChangedChildren } from "../children/declarations/newest-declarations.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import type { Digest } from "../model/base/digest.ts";
 import type { JsonObject } from "../model/object/json.ts";

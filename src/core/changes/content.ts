@@ -1,11 +1,11 @@
 import { dequal } from "dequal";
-import type { ToolObject } from "../compat/tool.ts";
-import type { StackConfig } from "../config/agent-config.ts";
 import {
   type Declaration,
   type Declarations,
   haveSameSettings,
-} from "../config/children/declarations.ts";
+} from "../children/declarations/declarations.ts";
+import type { ToolObject } from "../compat/tool.ts";
+import type { StackConfig } from "../config/agent-config.ts";
 import type { Footprint } from "../manifests/files/footprint.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";

@@ -1,10 +1,10 @@
+import { type Declarations, pathsInDeclaration } from "../children/declarations/declarations.ts";
+import { hasPlaceholderSettings } from "../children/settings/record.ts";
 import type { StackConfig } from "../config/agent-config.ts";
-import { type Declarations, pathsInDeclaration } from "../config/children/declarations.ts";
-import { hasPlaceholderSettings } from "../config/children/record.ts";
 import type { TreeChanges } from "../manifests/files/footprint.ts";
 import { ancestorsOf, isWithin, normalizeFolder } from "../manifests/files/source-tree.ts";
 import { once } from "../model/base/memoize.ts";
-import type { CommitSummary } from "../report/documents/stack-change.ts";
+import type { CommitSummary } from "../state/status/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
 import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
 import {

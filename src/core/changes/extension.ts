@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
-import type { Declarations } from "../config/children/declarations.ts";
-import { overlayDeclarations } from "../config/children/newest-declarations.ts";
+import type { Declarations } from "../children/declarations/declarations.ts";
+import { overlayDeclarations } from "../children/declarations/newest-declarations.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { type DescribeOptions, describeChangedObjects, type Rendered } from "./changed-objects.ts";

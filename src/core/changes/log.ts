@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { takeFitting } from "../model/base/encoding.ts";
 import { parseJson } from "../model/object/json.ts";
-import type { ReadonlyOutput } from "../report/documents/schema-types.ts";
-import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../report/documents/stack-change.ts";
+import type { ReadonlyOutput } from "../model/values/schema-types.ts";
+import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../state/status/stack-change.ts";
 
 /** Among the objects of a change, the prefix of a stack's name. It stands for that stack's declaration. */
 export const STACK_PREFIX = "Stack/";

@@ -1,12 +1,12 @@
-import { changeOf, findRecordedChange } from "../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import { changeOf, findRecordedChange } from "../state/status/named-commit.ts";
+import type { RolloutRecord } from "../state/status/rollout-record.ts";
 import {
   type CommitSummary,
   EARLIER_COMMITS_MAX,
   type StackChange,
   type TrackedChange,
-} from "../report/documents/stack-change.ts";
-import type { StackStatus } from "../report/documents/status-document.ts";
+} from "../state/status/stack-change.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
 import { type ChangeLog, isRejected, type LoggedChange, listChangesUpTo } from "./log.ts";
 
 // The views of a stack's log that its status and its rollouts' records have.

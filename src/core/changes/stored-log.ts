@@ -1,7 +1,7 @@
-import { changeOf } from "../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
-import type { StackChange } from "../report/documents/stack-change.ts";
-import type { StackStatus } from "../report/documents/status-document.ts";
+import { changeOf } from "../state/status/named-commit.ts";
+import type { RolloutRecord } from "../state/status/rollout-record.ts";
+import type { StackChange } from "../state/status/stack-change.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
 import { type ChangeLog, type LoggedChange, parseChangeLog } from "./log.ts";
 
 /**

@@ -1,6 +1,6 @@
-import { BLAMED_MAX } from "../report/documents/rollout-record.ts";
-import type { StackStatus } from "../report/documents/status-document.ts";
-import { withoutReady } from "../report/documents/status-predicates.ts";
+import { BLAMED_MAX } from "../state/status/rollout-record.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
+import { withoutReady } from "../state/status/status-predicates.ts";
 import { listSuspects } from "./authors.ts";
 import type { History } from "./status-fields.ts";
 

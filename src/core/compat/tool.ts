@@ -1,7 +1,7 @@
+import type { ToolName } from "../catalogue/delivery/tool-names.ts";
 import type { PullRequestOrigin, SourceOrder, StackConfig } from "../config/agent-config.ts";
 import type { ChartSecrets } from "../config/surroundings/credentials.ts";
 import type { Surroundings } from "../config/surroundings/model.ts";
-import type { ToolName } from "../manifests/files/conventions.ts";
 import type { ParsedManifest, Warning } from "../manifests/manifest.ts";
 import type { Labelled } from "../manifests/stack-labels.ts";
 import type { Memos } from "../model/base/memoize.ts";

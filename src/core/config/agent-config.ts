@@ -1,11 +1,11 @@
 // The configuration as the rest of Lockstep uses it. The types are derived from `schema/schema.ts`,
 // so a new key needs no line here unless `parsing/parser.ts` renames or computes it.
 
+import type { ToolName } from "../catalogue/delivery/tool-names.ts";
 import type { DisabledHooks, HelmTests } from "../catalogue/profiles/profiles.ts";
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compileManagerPattern } from "../drift/ownership/rules/field-managers.ts";
-import type { ToolName } from "../manifests/files/conventions.ts";
 import type { DataObject } from "../manifests/inputs/data-objects.ts";
 import type {
   DecryptionSettings,
@@ -18,9 +18,9 @@ import type { Mode } from "../model/base/mode.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
-import type { ChildRecord } from "../plan/inventory/child-record.ts";
 import type { Association } from "../rollout/graph/associations/association-index.ts";
 import type { RestartSettings } from "../rollout/restart/rules.ts";
+import type { ChildRecord } from "../state/records/child-record.ts";
 import type { SourceRef } from "./git/ref.ts";
 import type { ConfigFile, ConfigFileStack } from "./schema/schema.ts";
 import type { ClusterMetadata } from "./surroundings/cluster.ts";
@@ -464,4 +464,9 @@ export function compileAllowRule(entry: StackConfig["ownership"]["allow"][number
 /** The `gates.progressDeadline` that the agent's configuration sets for the stack or its top-level stack. */
 export function configuredDeadlineMsOf({ gates }: StackConfig): number {
   return gates.configuredDeadlineMs ?? gates.progressDeadlineMs;
+}
+
+/** The name of the stack's top-level ancestor, or its own name if it has no parent. */
+export function rootNameOf({ name, parent }: Pick<StackConfig, "name" | "parent">): string {
+  return parent?.lineage[0] ?? name;
 }

@@ -5,7 +5,6 @@ import { haveSameItems } from "../model/base/memoize.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { uidOf } from "../model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../model/object/object-id.ts";
-import type { StepResult } from "../report/status/summary.ts";
 import type { Edge } from "../rollout/graph/model/edge.ts";
 import { expectReaction } from "../rollout/owned/operator-reaction.ts";
 import { rateLimitRules, recordRestart } from "../rollout/restart/rate-limit.ts";
@@ -19,6 +18,7 @@ import {
   type WriteError,
   wasOrphanRemovedSince,
 } from "./model/snapshot.ts";
+import type { StepResult } from "./model/step-result.ts";
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
 /**

@@ -1,9 +1,9 @@
-import type { Declarations } from "../config/children/declarations.ts";
+import type { Declarations } from "../children/declarations/declarations.ts";
 import type { Footprint } from "../manifests/files/footprint.ts";
 import type { SkippedInput, Warning } from "../manifests/manifest.ts";
 import type { ApiUse } from "../manifests/render/api-use.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
-import type { DesiredState } from "../plan/model/snapshot.ts";
+import type { DesiredState } from "./desired-state.ts";
 
 /** The result of a valid render. */
 export interface Checkout {

@@ -1,12 +1,12 @@
 // The JSON of a revision's parts. Only authenticated text may be decoded, because its shape is not
 // checked. Raise `REVISION_FORMAT` if a change to these types makes stored parts read wrongly.
 
-import type { Declarations } from "../config/children/declarations.ts";
+import type { Declarations } from "../children/declarations/declarations.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { withSharedSchemas } from "../model/object/crd-schemas.ts";
 import type { ObjectKey } from "../model/object/object-id.ts";
-import type { DesiredState } from "../plan/model/snapshot.ts";
 import type { Checkout } from "./checkout.ts";
+import type { DesiredState } from "./desired-state.ts";
 
 export const REVISION_FORMAT = 1;
 

@@ -1,10 +1,10 @@
-import { rootNameOf } from "../config/children/tree.ts";
+import { rootNameOf } from "../config/agent-config.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { runsController } from "../plan/stacks/other-agent.ts";
-import type { StackStatus } from "../report/documents/status-document.ts";
-import { isAllHeld } from "../report/documents/status-predicates.ts";
-import { assess } from "../report/verdict/assessment.ts";
-import type { Reason } from "../report/verdict/effects.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
+import { isAllHeld } from "../state/status/status-predicates.ts";
+import { assess } from "../state/verdict/assessment.ts";
+import type { Reason } from "../state/verdict/effects.ts";
 import { type Edit, editOf } from "./edits.ts";
 import {
   controllerOf,

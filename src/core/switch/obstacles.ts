@@ -1,9 +1,8 @@
 import { GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
+import { predecessorsOf } from "../children/declarations/tools.ts";
 import { isAutomated } from "../compat/argocd/sync-policy.ts";
-import { findRoot } from "../compat/roots.ts";
-import type { StackConfig } from "../config/agent-config.ts";
-import { predecessorsOf } from "../config/children/tools.ts";
-import { rootNameOf } from "../config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../config/agent-config.ts";
+import { findRoot } from "../config/roots.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";

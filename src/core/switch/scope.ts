@@ -1,15 +1,15 @@
 import { type Controller, GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
+import { type StackTree } from "../children/tree.ts";
 import { replacedIdOf } from "../compat/flux/replaced-object.ts";
-import type { StackConfig } from "../config/agent-config.ts";
-import { rootNameOf, type StackTree } from "../config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../config/agent-config.ts";
 import { type ArgoCluster, findOtherCluster } from "../config/surroundings/cluster.ts";
 import { normalizeFolder } from "../manifests/files/source-tree.ts";
 import { isJsonObject, type JsonObject, numberAt } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../model/object/object-id.ts";
-import { isLeftToTool, type Runner, type SwitchRecord } from "../plan/inventory/switch-record.ts";
 import { readToolObject, runsController } from "../plan/stacks/other-agent.ts";
-import type { StackStatus } from "../report/documents/status-document.ts";
+import { isLeftToTool, type Runner, type SwitchRecord } from "../state/records/switch-record.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
 import { type Edit, editOf } from "./edits.ts";
 import {
   declaredBy,

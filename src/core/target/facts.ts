@@ -1,6 +1,6 @@
-import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
-import type { RollbackStatus, WindowHoldStatus } from "../report/documents/incident-status.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import type { StoredRollback } from "../state/records/stored-rollback.ts";
+import type { RollbackStatus, WindowHoldStatus } from "../state/status/incident-status.ts";
+import type { RolloutRecord } from "../state/status/rollout-record.ts";
 
 /** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
 export interface CommitWithInputs {

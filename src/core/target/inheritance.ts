@@ -1,7 +1,7 @@
-import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
-import { indexOfRollout, withChildrenOnly } from "../plan/inventory/tree-history.ts";
-import type { RollbackStatus } from "../report/documents/incident-status.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
+import type { StoredRollback } from "../state/records/stored-rollback.ts";
+import { indexOfRollout, withChildrenOnly } from "../state/rollback/tree-history.ts";
+import type { RollbackStatus } from "../state/status/incident-status.ts";
+import type { RolloutRecord } from "../state/status/rollout-record.ts";
 import type { ActivationFacts, HistoryAtTarget, PinForChildren, WindowDecision } from "./facts.ts";
 
 type Facts = ActivationFacts<{ readonly commit: string }>;

@@ -1,7 +1,7 @@
-import { listGood, type Revision } from "../plan/inventory/rollout-history.ts";
-import type { StoredRollback } from "../plan/inventory/stored-rollback.ts";
-import type { RolloutRecord } from "../report/documents/rollout-record.ts";
 import type { RevisionEntry } from "../revisions/entry.ts";
+import { listGood, type Revision } from "../state/records/rollout-history.ts";
+import type { StoredRollback } from "../state/records/stored-rollback.ts";
+import type { RolloutRecord } from "../state/status/rollout-record.ts";
 import type { CommitWithInputs } from "./facts.ts";
 import { findRolloutBefore } from "./inheritance.ts";
 

@@ -1,4 +1,4 @@
-import type { StackStatus } from "../report/documents/status-document.ts";
+import type { StackStatus } from "../state/status/status-document.ts";
 import type {
   ActivationFacts,
   CommitWithInputs,

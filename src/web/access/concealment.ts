@@ -1,11 +1,11 @@
 import { Index, uniqueBy } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
-import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
 import { isInferred } from "../../core/rollout/graph/model/origin.ts";
+import { parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { listAccounts, listWords } from "./hidden-names.ts";
 import { Omission, type Visibility } from "./omission.ts";
 import type { NamedStack } from "./rights.ts";

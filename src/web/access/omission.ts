@@ -1,4 +1,3 @@
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
 import { isOutsideNamespaces } from "../../core/report/messages/errors.ts";
 import {
   isArgument,
@@ -6,6 +5,7 @@ import {
   type StoredMessage,
 } from "../../core/rollout/messages/arguments.ts";
 import { isKnownCode, wordsOf } from "../../core/rollout/messages/message.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
 import { type HiddenNames, listObjectIds, listReferences, mentionsHidden } from "./hidden-names.ts";
 
 /** Both sides of what one visitor may see. */

@@ -8,8 +8,8 @@ import {
 } from "../../core/config/access/verbs.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
+import { withoutReady } from "../../core/state/status/status-predicates.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { AccessReviews, UserIdentity } from "../../ports/login-ports.ts";
 import type { Right, Visitor } from "../http/route-table.ts";

@@ -1,5 +1,5 @@
 import { countText } from "../../core/model/base/text.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
 import { hint, joinFirst, scrollRegion } from "../html/elements.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

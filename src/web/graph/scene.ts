@@ -1,6 +1,6 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText, listText } from "../../core/model/base/text.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
 import type { IconName } from "../html/icon.ts";
 import type { Box, Diagram } from "./folding.ts";
 

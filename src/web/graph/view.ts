@@ -1,5 +1,5 @@
 import { memoize } from "../../core/model/base/memoize.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
 import { type Diagram, foldOutline } from "./folding.ts";
 import { narrowOutline, type Outline } from "./outline.ts";
 import type { States } from "./scene.ts";

@@ -1,9 +1,9 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import { byUrgency, type Inspection, type PodSummary } from "../../core/report/inspection.ts";
-import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
+import { createObjectNamer, describeVersion } from "../../core/state/wording/objects.ts";
 import { hint } from "../html/elements.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -2,7 +2,7 @@ import { objectPath } from "../../agent/runtime/page-paths.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
 import type { Inspection } from "../../core/report/inspection.ts";
-import { withoutListedConditions } from "../../core/report/messages/objects.ts";
+import { withoutListedConditions } from "../../core/state/wording/objects.ts";
 import { renderDiff, renderText } from "../html/diff.ts";
 import { ago, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { type ElementContent, element, joinWithSpaces } from "../html/node.ts";

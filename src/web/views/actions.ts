@@ -3,21 +3,17 @@ import type { Action } from "../../core/config/access/verbs.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { ROLLING_KINDS } from "../../core/model/object/kind-family.ts";
-import { hasRollbackTarget, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import {
-  describeActor,
-  findConfirmation,
-  nameAction,
-} from "../../core/report/documents/actions.ts";
-import { stackText } from "../../core/report/documents/other-team.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
+import type { StepAction } from "../../core/report/messages/incidents.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { hasRollbackTarget, parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { describeActor, findConfirmation, nameAction } from "../../core/state/status/actions.ts";
+import { stackText } from "../../core/state/status/other-team.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
 import {
   isHeldByUpgrade,
   isTipRejected,
   listFailedHooks,
-} from "../../core/report/documents/status-predicates.ts";
-import type { StepAction } from "../../core/report/messages/incidents.ts";
-import type { PageStack } from "../../core/report/page-document.ts";
+} from "../../core/state/status/status-predicates.ts";
 import { ago, elementId, entryDetails, entryElement } from "../html/elements.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -1,7 +1,7 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
-import type { ObjectStatus, Phase } from "../../core/report/documents/status-document.ts";
-import { describePhase, PHASE_NAMES } from "../../core/report/messages/objects.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
+import type { ObjectStatus, Phase } from "../../core/state/status/status-document.ts";
+import { describePhase, PHASE_NAMES } from "../../core/state/wording/objects.ts";
 import type { IconName } from "../html/icon.ts";
 
 /**

@@ -1,9 +1,9 @@
 import { describeState, type StateSummary } from "../../core/report/messages/stack-state.ts";
-import { findState, STATE_NAMES, type StackState } from "../../core/report/messages/state-names.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { assess } from "../../core/report/verdict/assessment.ts";
-import type { StackGroup } from "../../core/report/verdict/effects.ts";
-import { isLoading } from "../../core/report/verdict/triage.ts";
+import { assess } from "../../core/state/verdict/assessment.ts";
+import type { StackGroup } from "../../core/state/verdict/effects.ts";
+import { isLoading } from "../../core/state/verdict/triage.ts";
+import { findState, STATE_NAMES, type StackState } from "../../core/state/wording/state-names.ts";
 import { type IconStyle, icon } from "../html/icon.ts";
 import type { PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -1,7 +1,7 @@
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
 import { elementId, hint, statusLink } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { element, joinWithSpaces, type PageNode } from "../html/node.ts";

@@ -2,21 +2,21 @@ import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { joinSentences } from "../../core/model/base/sentences.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import { diffLines } from "../../core/report/diff/lines.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
-import type {
-  BlockerStatus,
-  ConditionStatus,
-  ObjectStatus,
-} from "../../core/report/documents/status-document.ts";
 import { heldSentence } from "../../core/report/messages/blockers.ts";
 import { explainInferredWait } from "../../core/report/messages/calls.ts";
 import { explainUnmanagedPaths } from "../../core/report/messages/drift.ts";
-import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { explainDisruptions } from "../../core/rollout/crashes/disruptions.ts";
 import { describeOrigin, isInferred } from "../../core/rollout/graph/model/origin.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
 import { STACK_ORIGIN } from "../../core/rollout/verdict.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
+import type {
+  BlockerStatus,
+  ConditionStatus,
+  ObjectStatus,
+} from "../../core/state/status/status-document.ts";
+import { describeVersion } from "../../core/state/wording/objects.ts";
 import { renderDiff } from "../html/diff.ts";
 import { ago, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";

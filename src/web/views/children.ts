@@ -1,6 +1,6 @@
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { triage } from "../../core/report/verdict/triage.ts";
+import { triage } from "../../core/state/verdict/triage.ts";
 import { elementId } from "../html/elements.ts";
 import type { ElementContent } from "../html/node.ts";
 import { renderExcerpt, renderStackRows } from "./stack-list.ts";

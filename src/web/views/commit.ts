@@ -6,11 +6,11 @@ import type { CommitStage, CommitSuccessor, Deadline } from "../../core/report/c
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
 import type { ObjectFate } from "../../core/report/commits/remains.ts";
 import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.ts";
-import { explainCheck } from "../../core/report/messages/checks.ts";
 import { commitUrl } from "../../core/report/messages/forge-urls.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import { describeVersionChange } from "../../core/report/messages/rollouts.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
+import { explainCheck } from "../../core/state/wording/checks.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import { ago, elementId, hint, joinFirst, timeLeft } from "../html/elements.ts";
 import { type ElementContent, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { sentence as asSentence } from "../html/sentence.ts";

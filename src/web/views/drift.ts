@@ -1,11 +1,11 @@
 // The parts of a drift that a stack's Drift tab and the list of edits share.
 
 import { driftLines } from "../../core/report/diff/drift.ts";
-import { findDriftTime, isRevertDelayed } from "../../core/report/documents/drift-entries.ts";
-import type { DriftStatus } from "../../core/report/documents/status-document.ts";
-import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
 import { listRecoveries } from "../../core/report/messages/adoption.ts";
 import { explainDriftWithValues, hasLongChange } from "../../core/report/messages/drift.ts";
+import { findDriftTime, isRevertDelayed } from "../../core/state/status/drift-entries.ts";
+import type { DriftStatus } from "../../core/state/status/status-document.ts";
+import { isOpenDrift } from "../../core/state/status/status-predicates.ts";
 import { renderDiff } from "../html/diff.ts";
 import { ago } from "../html/elements.ts";
 import type { IconStyle } from "../html/icon.ts";

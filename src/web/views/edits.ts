@@ -3,16 +3,12 @@ import type { Memos } from "../../core/model/base/memoize.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { isJsonEqual } from "../../core/model/object/json.ts";
-import {
-  compareNewest,
-  fieldKey,
-  groupEdits,
-  type ReportEdit,
-} from "../../core/report/documents/drift-entries.ts";
-import type { DriftStatus, StackStatus } from "../../core/report/documents/status-document.ts";
+import { groupEdits, type ReportEdit } from "../../core/report/documents/drift-report.ts";
 import { describeWriter, explainAction } from "../../core/report/messages/drift.ts";
-import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { compareNewest, fieldKey } from "../../core/state/status/drift-entries.ts";
+import type { DriftStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import { elementId, entryDetails, entryElement, hint } from "../html/elements.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -1,10 +1,10 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { explainCause } from "../../core/report/messages/blockers.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { isNotStarted } from "../../core/report/steps/repairs.ts";
 import { reasonLabel } from "../../core/rollout/stall-reasons.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import { ago } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import type { ElementContent } from "../html/node.ts";

@@ -1,18 +1,19 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
 import { readablePath } from "../../core/model/object/pointer.ts";
-import type { CheckStatus } from "../../core/report/documents/judgement.ts";
+import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
+import { ALLOW_HINT, explainAction } from "../../core/report/messages/drift.ts";
+import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
+import type { CheckStatus } from "../../core/state/status/judgement.ts";
 import {
   type DriftStatus,
   type FightStatus,
   type RestartStatus,
   type StackStatus,
-} from "../../core/report/documents/status-document.ts";
-import { isStackOff } from "../../core/report/documents/status-predicates.ts";
-import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
-import { CHECK_STATES, explainCheck } from "../../core/report/messages/checks.ts";
-import { ALLOW_HINT, explainAction, explainFightState } from "../../core/report/messages/drift.ts";
-import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
+} from "../../core/state/status/status-document.ts";
+import { isStackOff } from "../../core/state/status/status-predicates.ts";
+import { CHECK_STATES, explainCheck } from "../../core/state/wording/checks.ts";
+import { explainFightState } from "../../core/state/wording/fights.ts";
 import {
   ago,
   elementId,

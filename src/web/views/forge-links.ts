@@ -1,11 +1,11 @@
 import { shortCommit } from "../../core/model/base/text.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import {
   commitPageUrl,
   type LinkedStack,
   pullRequestUrl,
   webUrl,
 } from "../../core/report/messages/forge-urls.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { PullRequest } from "../../ports/forge-port.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -1,9 +1,3 @@
-import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
-import {
-  hasSkippedChange,
-  isOpenDrift,
-  isSettled,
-} from "../../core/report/documents/status-predicates.ts";
 import {
   type IncidentNote,
   listIncidentNotes,
@@ -12,7 +6,13 @@ import {
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { Advice } from "../../core/report/steps/advice.ts";
 import { findNextStep } from "../../core/report/steps/next-step.ts";
-import { triageOne } from "../../core/report/verdict/triage.ts";
+import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
+import {
+  hasSkippedChange,
+  isOpenDrift,
+  isSettled,
+} from "../../core/state/status/status-predicates.ts";
+import { triageOne } from "../../core/state/verdict/triage.ts";
 import { elementId, labelledItem } from "../html/elements.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
 import { sentence } from "../html/sentence.ts";

@@ -1,5 +1,5 @@
-import { NEEDS } from "../../core/report/verdict/concerns.ts";
-import { STACK_GROUPS } from "../../core/report/verdict/effects.ts";
+import { NEEDS } from "../../core/state/verdict/concerns.ts";
+import { STACK_GROUPS } from "../../core/state/verdict/effects.ts";
 
 const STATES = [...NEEDS, ...STACK_GROUPS, "held"] as const;
 export type ListState = (typeof STATES)[number];

@@ -1,10 +1,10 @@
 import { once } from "../../core/model/base/memoize.ts";
 import { compareText } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
-import { assess, isHeld } from "../../core/report/verdict/assessment.ts";
-import type { Triaged } from "../../core/report/verdict/triage.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
+import { assess, isHeld } from "../../core/state/verdict/assessment.ts";
+import type { Triaged } from "../../core/state/verdict/triage.ts";
 import type { ListChoice, ListState, SortKey } from "./list-choice.ts";
 import { findLastRollout } from "./rollouts.ts";
 

@@ -1,7 +1,7 @@
 import { ACTION_VERBS, type Action } from "../../core/config/access/verbs.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { findNextStep } from "../../core/report/steps/next-step.ts";
-import { triageOne } from "../../core/report/verdict/triage.ts";
+import { triageOne } from "../../core/state/verdict/triage.ts";
 import { findLastRollout } from "./rollouts.ts";
 
 /** Of the advised actions, the one with the lowest number gets the main button. */

@@ -2,7 +2,7 @@ import type { Memos } from "../../core/model/base/memoize.ts";
 import { countText, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import { NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
-import { triage } from "../../core/report/verdict/triage.ts";
+import { triage } from "../../core/state/verdict/triage.ts";
 import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 import { stackState } from "./badge.ts";

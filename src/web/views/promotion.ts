@@ -1,7 +1,7 @@
 import { shortCommit } from "../../core/model/base/text.ts";
 import { timeText } from "../../core/model/base/time.ts";
-import type { PromotionStatus } from "../../core/report/documents/status-document.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
+import type { PromotionStatus } from "../../core/state/status/status-document.ts";
 import { timeLeft } from "../html/elements.ts";
 import { type ElementContent, joinWith } from "../html/node.ts";
 import { commitLink, linkUrl } from "./forge-links.ts";

@@ -1,16 +1,7 @@
 import { capitalize } from "../../core/model/base/sentences.ts";
 import { countText } from "../../core/model/base/text.ts";
-import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import { describeActor } from "../../core/report/documents/actions.ts";
-import { headlineOf, listNotableBlame } from "../../core/report/documents/named-commit.ts";
-import {
-  HELD_STACK_PREFIX,
-  type RolloutRecord,
-} from "../../core/report/documents/rollout-record.ts";
-import type { CommitSummary } from "../../core/report/documents/stack-change.ts";
 import { findApproval } from "../../core/report/history/approvals.ts";
 import { LISTED_MAX as RECORDED_MAX } from "../../core/report/history/transitions.ts";
-import { explainCause } from "../../core/report/messages/blockers.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
 import {
   authorOf,
@@ -23,6 +14,12 @@ import {
   pullRequestNumberOf,
 } from "../../core/report/messages/rollouts.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { findLastGood, parseRollouts } from "../../core/state/records/rollout-history.ts";
+import { describeActor } from "../../core/state/status/actions.ts";
+import { headlineOf, listNotableBlame } from "../../core/state/status/named-commit.ts";
+import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { CommitSummary } from "../../core/state/status/stack-change.ts";
+import { explainCause } from "../../core/state/wording/stalls.ts";
 import {
   ago,
   elementId,

@@ -1,8 +1,8 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import { type Memos, once } from "../../core/model/base/memoize.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/state/wording/objects.ts";
 import { elementId } from "../html/elements.ts";
 import { type ElementContent, element, joinWith } from "../html/node.ts";
 import { html } from "../html/tags.ts";

@@ -1,11 +1,11 @@
 import { Memos } from "../../core/model/base/memoize.ts";
 import { capitalize } from "../../core/model/base/sentences.ts";
-import { changingCommit, headlineOf } from "../../core/report/documents/named-commit.ts";
 import { describeVictims, explainTriaged, NEED_NAMES } from "../../core/report/messages/triage.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { findNextStep } from "../../core/report/steps/next-step.ts";
-import type { Need } from "../../core/report/verdict/concerns.ts";
-import type { Triaged } from "../../core/report/verdict/triage.ts";
+import { changingCommit, headlineOf } from "../../core/state/status/named-commit.ts";
+import type { Need } from "../../core/state/verdict/concerns.ts";
+import type { Triaged } from "../../core/state/verdict/triage.ts";
 import { elementId, hint } from "../html/elements.ts";
 import type { IconStyle } from "../html/icon.ts";
 import { type ElementContent, joinWithSpaces, type PageNode } from "../html/node.ts";

@@ -1,9 +1,9 @@
 import { memoize } from "../../core/model/base/memoize.ts";
-import { OTHER_TEAM } from "../../core/report/documents/other-team.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { nameGate } from "../../core/rollout/graph/diagram.ts";
 import { isInferred } from "../../core/rollout/graph/model/origin.ts";
+import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
 
 type Edge = PageStack["edges"][number];
 

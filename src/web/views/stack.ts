@@ -1,19 +1,20 @@
 import { describeRef } from "../../core/config/git/ref.ts";
+import { describeValidationError } from "../../core/model/base/problem.ts";
 import { countText, truncate } from "../../core/model/base/text.ts";
+import { describeChart } from "../../core/report/messages/chart.ts";
+import { describeApiErrors } from "../../core/report/messages/errors.ts";
+import { describeStack } from "../../core/report/messages/overview.ts";
+import type { PageStack } from "../../core/report/page-document.ts";
+import { findNextStep } from "../../core/report/steps/next-step.ts";
 import {
   changeOf,
   changingCommit,
   findChange,
   headlineOf,
-} from "../../core/report/documents/named-commit.ts";
-import type { StackChange } from "../../core/report/documents/stack-change.ts";
-import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
-import { describeChart } from "../../core/report/messages/chart.ts";
-import { describeApiErrors, describeValidationError } from "../../core/report/messages/errors.ts";
-import { describeStack } from "../../core/report/messages/overview.ts";
-import type { PageStack } from "../../core/report/page-document.ts";
-import { findNextStep } from "../../core/report/steps/next-step.ts";
-import { triageOne } from "../../core/report/verdict/triage.ts";
+} from "../../core/state/status/named-commit.ts";
+import type { StackChange } from "../../core/state/status/stack-change.ts";
+import type { ErrorStatus } from "../../core/state/status/status-document.ts";
+import { triageOne } from "../../core/state/verdict/triage.ts";
 import { elementId, hint, labelledItem } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
 import { type ElementContent, joinWith, type PageNode } from "../html/node.ts";

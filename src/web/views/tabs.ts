@@ -1,8 +1,8 @@
 import { stackPath } from "../../agent/runtime/page-paths.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
-import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isOpenDrift } from "../../core/report/documents/status-predicates.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import { isOpenDrift } from "../../core/state/status/status-predicates.ts";
 import type { GraphChoice } from "../graph/view.ts";
 import type { ElementContent, PageNode } from "../html/node.ts";
 import { html } from "../html/tags.ts";

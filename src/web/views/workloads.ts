@@ -1,8 +1,8 @@
 import { countText, listText } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
-import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { isBatch } from "../../core/report/status/pod-count.ts";
+import type { ObjectStatus } from "../../core/state/status/status-document.ts";
 import { type ElementContent, joinWithSpaces } from "../html/node.ts";
 import { html } from "../html/tags.ts";
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { recordedLeaseNameOf } from "../../../src/core/config/children/lease-name.ts";
+import { recordedLeaseNameOf } from "../../../src/core/config/lease-name.ts";
 import { textAt } from "../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../support/agent/child-stacks.ts";
 import { openReplicaWorkspace } from "../../support/cli/replica-workspace.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { timeText } from "../../../src/core/model/base/time.ts";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";

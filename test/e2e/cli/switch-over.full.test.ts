@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { openSwitchOver } from "../../support/cli/switch-over.ts";
 import { objectAddressOf } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";

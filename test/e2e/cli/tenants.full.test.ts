@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import {

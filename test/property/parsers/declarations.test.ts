@@ -3,23 +3,23 @@
 // `describeParser` fuzzes a parser with damaged copies of its valid `samples`. A worst case written
 // as `[start, unit, end]` repeats `unit` between `start` and `end`, up to `length` characters.
 
+import {
+  type Declaration,
+  readDeclaration,
+} from "../../../src/core/children/declarations/declarations.ts";
+import {
+  declareToolObject,
+  readToolObject,
+  TOOLS,
+} from "../../../src/core/children/declarations/tools.ts";
+import { buildStackTree, childConfigFromRecord } from "../../../src/core/children/tree.ts";
 import { generateApplications } from "../../../src/core/compat/argocd/application-set/applications.ts";
 import {
   canResolveAllFields,
   TemplateChart,
 } from "../../../src/core/compat/argocd/application-set/go-templates.ts";
 import { GeneratorError } from "../../../src/core/compat/argocd/application-set/parameters.ts";
-import {
-  type Declaration,
-  readDeclaration,
-} from "../../../src/core/config/children/declarations.ts";
-import {
-  declareToolObject,
-  readToolObject,
-  TOOLS,
-} from "../../../src/core/config/children/tools.ts";
-import { buildStackTree, childConfigFromRecord } from "../../../src/core/config/children/tree.ts";
-import { parseExport } from "../../../src/core/config/init/argocd/export.ts";
+import { parseExport } from "../../../src/core/init/argocd/export.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";

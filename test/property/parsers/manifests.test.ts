@@ -5,7 +5,7 @@
 // `soakCases` are slow worst cases, which run only under `test:full`.
 
 import { expect, test } from "vitest";
-import { matchFolders } from "../../../src/core/config/children/folders.ts";
+import { matchFolders } from "../../../src/core/children/declarations/folders.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { parseSourceText } from "../../../src/core/drift/adopt/built/source-edit.ts";
 import { parseEditableText, splitDocuments } from "../../../src/core/drift/adopt/text/document.ts";

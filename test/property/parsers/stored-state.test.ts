@@ -1,5 +1,5 @@
-import { parseLogins } from "../../../src/core/plan/inventory/stored-logins.ts";
 import { parseAnnouncement } from "../../../src/core/plan/model/announcement.ts";
+import { parseLogins } from "../../../src/core/state/records/stored-logins.ts";
 
 // Data that Lockstep writes and reads back, and that anyone may edit in between: the state
 // ConfigMap, the inputs Secret, the report branch and comments on pull requests.
@@ -14,46 +14,43 @@ import { decodeRelease, encodeRelease } from "../../../src/agent/source/release/
 import { parseChangeLog } from "../../../src/core/changes/log.ts";
 import { readChangeLog } from "../../../src/core/changes/stored-log.ts";
 import { parseWithheldEdits } from "../../../src/core/drift/disclosure/withheld-edits.ts";
-import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
-import { parseUpgrade } from "../../../src/core/migration/upgrade-record.ts";
+import { parseReport, renderReportJson } from "../../../src/core/edits/report/json-report.ts";
+import { renderReportMarkdown } from "../../../src/core/edits/report/markdown-report.ts";
+import { redactEntry } from "../../../src/core/model/masking/redaction.ts";
 import { parseJson } from "../../../src/core/model/object/json.ts";
+import { parseNotified, serializeNotified } from "../../../src/core/notifications/notified.ts";
 import { parseHotfixes, serializeHotfixes } from "../../../src/core/plan/hotfixes/records.ts";
-import { parseControls } from "../../../src/core/plan/inventory/controls.ts";
-import { parseHeldDeclarations } from "../../../src/core/plan/inventory/held-declarations.ts";
 import {
-  parseRollouts,
-  serializeRollouts,
-} from "../../../src/core/plan/inventory/rollout-history.ts";
+  appendRollouts,
+  mergeRollouts,
+  parseIndex,
+} from "../../../src/core/report/history/branch-files.ts";
+import { parseHookState, serializeHookState } from "../../../src/core/rollout/hooks/state.ts";
+import { parseUpgrade } from "../../../src/core/state/migration/upgrade-record.ts";
+import { parseControls } from "../../../src/core/state/objects/controls.ts";
 import {
   EMPTY_STORED_STATE,
   readStoredState,
   renderStateConfigMap,
   type StoredState,
   stateConfigMapId,
-} from "../../../src/core/plan/inventory/state-config-map.ts";
-import { parseDataRecord, renderDataRecord } from "../../../src/core/plan/inventory/stored-data.ts";
-import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/stored-failure.ts";
-import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
-import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
-import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
+} from "../../../src/core/state/objects/state-config-map.ts";
+import { parseHeldDeclarations } from "../../../src/core/state/records/held-declarations.ts";
+import {
+  parseRollouts,
+  serializeRollouts,
+} from "../../../src/core/state/records/rollout-history.ts";
+import { parseDataRecord, renderDataRecord } from "../../../src/core/state/records/stored-data.ts";
+import { parseFailure, updateFailure } from "../../../src/core/state/records/stored-failure.ts";
+import { readFights, renderFights } from "../../../src/core/state/records/stored-fights.ts";
+import { parseRollback } from "../../../src/core/state/records/stored-rollback.ts";
+import { readStatus, renderStatusText } from "../../../src/core/state/records/stored-status.ts";
 import {
   formatSwitchRecord,
   parseSwitchRecord,
-} from "../../../src/core/plan/inventory/switch-record.ts";
-import { parsePausedSync } from "../../../src/core/plan/inventory/sync-request.ts";
-import { parseActions } from "../../../src/core/report/documents/actions.ts";
-import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
-import {
-  appendRollouts,
-  mergeRollouts,
-  parseIndex,
-} from "../../../src/core/report/history/branch-files.ts";
-import { parseReport, renderReportJson } from "../../../src/core/report/json-report.ts";
-import { renderReportMarkdown } from "../../../src/core/report/markdown-report.ts";
-import {
-  parseNotified,
-  serializeNotified,
-} from "../../../src/core/report/notifications/notified.ts";
+} from "../../../src/core/state/records/switch-record.ts";
+import { parsePausedSync } from "../../../src/core/state/records/sync-request.ts";
+import { parseActions } from "../../../src/core/state/status/actions.ts";
 import { ROLLBACK } from "../../support/documents/incidents.ts";
 import { editLogText, proposedDrift } from "../../support/documents/proposal-builder.ts";
 import { driftReport } from "../../support/documents/report-builder.ts";

@@ -7,7 +7,6 @@ import { Regex } from "../../../src/core/model/base/regex.ts";
 import { parseSecretOrConfigMapId } from "../../../src/cli/context/object-ids.ts";
 import { parseExpression, parseFieldPath } from "../../../src/core/catalogue/expression/parser.ts";
 import { parseSshAddress } from "../../../src/core/config/git/address.ts";
-import { parseDuration } from "../../../src/core/config/values/duration.ts";
 import { checkForgeApi, inferForge } from "../../../src/core/config/values/forge-address.ts";
 import {
   checkBranch,
@@ -44,6 +43,7 @@ import { parseLabelSelector } from "../../../src/core/model/object/label-selecto
 import { objectKey, parseKind, parseObjectId } from "../../../src/core/model/object/object-id.ts";
 import { parseQuantity } from "../../../src/core/model/object/quantity.ts";
 import { parseResourceArgument } from "../../../src/core/model/object/resource-names.ts";
+import { parseDuration } from "../../../src/core/model/values/duration.ts";
 import { parseVersionRange } from "../../../src/core/model/versions/range.ts";
 import { parseLooseVersion } from "../../../src/core/model/versions/version.ts";
 import { findHotfixRequest } from "../../../src/core/plan/policy/hotfix-request.ts";

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
-import type { DesiredState } from "../../../src/core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../../src/core/revisions/desired-state.ts";
 import type { Association } from "../../../src/core/rollout/graph/associations/association-index.ts";
 import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import {

@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { previewStack } from "../../../src/agent/operations/preview.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../support/agent/fake-stack.ts";
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { withoutElasticGroups } from "../../support/plan/graph-builders.ts";

@@ -9,7 +9,7 @@ import { InternalError } from "../../../src/core/model/base/errors.ts";
 import { KnownCredentials } from "../../../src/core/model/masking/known-credentials.ts";
 import { OutputMask } from "../../../src/core/model/masking/output-mask.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { PromotionPort } from "../../../src/ports/promotion-port.ts";
 import type { Renderer } from "../../../src/ports/renderer.ts";
 import { digest } from "../plan/snapshot-builder.ts";

@@ -1,5 +1,5 @@
 import { objectAt, textAt } from "../../../src/core/model/object/json.ts";
-import { parseRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../src/core/state/records/rollout-history.ts";
 import { keyFrom } from "../plan/snapshot-builder.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 import { applyObject } from "./server-side-apply.ts";

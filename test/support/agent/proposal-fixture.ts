@@ -1,4 +1,4 @@
-import type { ProposedDrift } from "../../../src/core/drift/proposals/proposal.ts";
+import type { ProposedDrift } from "../../../src/core/edits/proposals/proposal.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { proposalCandidate, proposedDrift } from "../documents/proposal-builder.ts";
 import { configMapText, type FakeStack, openFakeStack } from "./fake-stack.ts";

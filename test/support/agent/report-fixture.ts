@@ -1,6 +1,6 @@
-import { redactStored } from "../../../src/core/report/documents/redaction.ts";
-import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
-import { parseReport } from "../../../src/core/report/json-report.ts";
+import { parseReport } from "../../../src/core/edits/report/json-report.ts";
+import { redactStored } from "../../../src/core/model/masking/redaction.ts";
+import type { DriftStatus } from "../../../src/core/state/status/status-document.ts";
 import { driftStatus } from "../documents/status-builder.ts";
 import type { FakeReportBranch } from "./fake-report-branch.ts";
 

@@ -1,6 +1,6 @@
 import { onTestFinished } from "vitest";
 import { runStack } from "../../../src/agent/manager/loop.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { FakeStack } from "./fake-stack.ts";
 
 export interface RunningStack {

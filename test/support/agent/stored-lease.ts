@@ -1,5 +1,5 @@
-import { groupLeaseNamesOf } from "../../../src/core/config/children/lease-name.ts";
-import { declaresChildren } from "../../../src/core/config/children/tree.ts";
+import { declaresChildren } from "../../../src/core/children/settings/names.ts";
+import { groupLeaseNamesOf } from "../../../src/core/config/lease-name.ts";
 import { formatTime } from "../../../src/core/model/base/time.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import type { FakeStack } from "./fake-stack.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { stackDocument } from "../agent/child-stacks.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { configMapManifest } from "../manifests/kube-manifests.ts";

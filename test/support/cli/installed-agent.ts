@@ -2,7 +2,7 @@ import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { textAt } from "../../../src/core/model/object/json.ts";
-import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
+import { readStatus } from "../../../src/core/state/records/stored-status.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";
 import { kubectl } from "../kubectl/kubectl.ts";

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { TestContext } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { admin, reserveUser } from "../cluster/real-cluster.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { type RunningLockstep, spawnLockstep } from "./run-lockstep.ts";

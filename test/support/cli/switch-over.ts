@@ -5,7 +5,7 @@ import { annotationOf, idOf, uidOf } from "../../../src/core/model/object/live-o
 import {
   type StackStatus,
   statusDocumentSchema,
-} from "../../../src/core/report/documents/status-document.ts";
+} from "../../../src/core/state/status/status-document.ts";
 import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";

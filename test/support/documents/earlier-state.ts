@@ -1,5 +1,5 @@
-import { readStoredState } from "../../../src/core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../src/core/plan/inventory/stored-status.ts";
+import { readStoredState } from "../../../src/core/state/objects/state-config-map.ts";
+import { readStatus } from "../../../src/core/state/records/stored-status.ts";
 
 /** Reads the data of a state ConfigMap of an earlier version. Values other than texts are stored as JSON. */
 export function readEarlierState(version, { upgrade = {}, ...fields }) {

@@ -2,7 +2,7 @@ import type {
   HotfixStatus,
   RollbackStatus,
   WindowHoldStatus,
-} from "../../../src/core/report/documents/incident-status.ts";
+} from "../../../src/core/state/status/incident-status.ts";
 import { ago } from "./status-builder.ts";
 
 /**

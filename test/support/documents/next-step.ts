@@ -1,7 +1,7 @@
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { noteText } from "../../../src/core/report/messages/incidents.ts";
 import { findNextStep } from "../../../src/core/report/steps/next-step.ts";
-import { triageOne } from "../../../src/core/report/verdict/triage.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
+import { triageOne } from "../../../src/core/state/verdict/triage.ts";
 
 /** The next step of a stack on its own. Empty if it has none. */
 export function nextStepText(status: StackStatus): string {

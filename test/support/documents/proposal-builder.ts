@@ -1,11 +1,11 @@
-import { type EditLog, EMPTY_EDIT_LOG } from "../../../src/core/drift/log/edit-log.ts";
-import { toStoredLog } from "../../../src/core/drift/log/storage.ts";
+import { type EditLog, EMPTY_EDIT_LOG } from "../../../src/core/edits/log/edit-log.ts";
+import { toStoredLog } from "../../../src/core/edits/log/storage.ts";
 import type {
   ProposalCandidate,
   ProposalList,
   ProposedDrift,
-} from "../../../src/core/drift/proposals/proposal.ts";
-import { type ProposalRules, updateProposals } from "../../../src/core/drift/proposals/tracking.ts";
+} from "../../../src/core/edits/proposals/proposal.ts";
+import { type ProposalRules, updateProposals } from "../../../src/core/edits/proposals/tracking.ts";
 import { canonicalText } from "../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 

@@ -1,16 +1,16 @@
-import { type EditLog, EMPTY_EDIT_LOG } from "../../../src/core/drift/log/edit-log.ts";
-import { recordEdits } from "../../../src/core/drift/log/recording.ts";
-import { listUnreported, markReported } from "../../../src/core/drift/log/views.ts";
-import { canonicalText } from "../../../src/core/model/object/json.ts";
-import type { DriftReport, ReportEntry } from "../../../src/core/report/documents/drift-report.ts";
-import { redactStored } from "../../../src/core/report/documents/redaction.ts";
-import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
-import { parseReport } from "../../../src/core/report/json-report.ts";
+import { type EditLog, EMPTY_EDIT_LOG } from "../../../src/core/edits/log/edit-log.ts";
+import { recordEdits } from "../../../src/core/edits/log/recording.ts";
+import { listUnreported, markReported } from "../../../src/core/edits/log/views.ts";
+import { parseReport } from "../../../src/core/edits/report/json-report.ts";
 import {
   ENDED_ENTRIES_MAX,
   planReport,
   type ReportDecision,
-} from "../../../src/core/report/plan.ts";
+} from "../../../src/core/edits/report/plan.ts";
+import { redactStored } from "../../../src/core/model/masking/redaction.ts";
+import { canonicalText } from "../../../src/core/model/object/json.ts";
+import type { DriftReport, ReportEntry } from "../../../src/core/report/documents/drift-report.ts";
+import type { DriftStatus } from "../../../src/core/state/status/status-document.ts";
 import { RULES } from "./proposal-builder.ts";
 import { graphOf } from "./report-builder.ts";
 import { driftStatus } from "./status-builder.ts";

@@ -1,12 +1,12 @@
-import { migrateCause } from "../../../src/core/migration/version-7.ts";
+import { redactStored } from "../../../src/core/model/masking/redaction.ts";
 import type { Json } from "../../../src/core/model/object/json.ts";
-import { redactStored } from "../../../src/core/report/documents/redaction.ts";
+import { migrateCause } from "../../../src/core/state/migration/version-7.ts";
 import type {
   BlockerStatus,
   DriftStatus,
   ObjectStatus,
   StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
+} from "../../../src/core/state/status/status-document.ts";
 
 /** The time that ages in tests are relative to. */
 export const NOW_MS = Date.parse("2026-03-01T12:00:00Z");

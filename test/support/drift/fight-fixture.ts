@@ -1,8 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type {
-  FightStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
+import type { FightStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { auditMark, auditSince, summarizeEntry } from "../cluster/audit-log.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";

@@ -1,7 +1,7 @@
 import { blameObject } from "../../../src/agent/operations/blame.ts";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { idOf } from "../../../src/core/model/object/live-object.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { addressIn, manifestFiles } from "../manifests/kube-manifests.ts";

@@ -5,10 +5,7 @@ import {
   objectAt,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
-import type {
-  DriftStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
+import type { DriftStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { AUTOSCALING } from "../cluster/server-features.ts";

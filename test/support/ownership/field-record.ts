@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../src/core/model/object/json.ts";
-import type { DriftStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { DriftStatus } from "../../../src/core/state/status/status-document.ts";
 
 /**
  * The test's independent record of which manager wrote each field, built from the objects that its

@@ -3,12 +3,12 @@ import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
 import { findHistoryUpdates } from "../../../src/core/plan/history.ts";
 import type { Plan } from "../../../src/core/plan/model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../../../src/core/plan/model/snapshot.ts";
+import { type StepResult } from "../../../src/core/plan/model/step-result.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
 import {
   type PassSummary,
   type PassSummaryInput,
   StatusSummarizer,
-  type StepResult,
 } from "../../../src/core/report/status/summary.ts";
 
 /** Plans every object from scratch. Equal input gives an equal plan. */

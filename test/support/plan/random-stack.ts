@@ -2,15 +2,17 @@ import { contentKeys } from "../../../src/adapters/digest/digests.ts";
 import { readHooks } from "../../../src/core/manifests/hook-annotations.ts";
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../../src/core/model/base/control-keys.ts";
-import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { valueAt } from "../../../src/core/model/object/json.ts";
+import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../src/core/model/object/live-object.ts";
-import type { ObjectKey } from "../../../src/core/model/object/object-id.ts";
-import { objectKey } from "../../../src/core/model/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { DeleteStep, Plan, WriteStep } from "../../../src/core/plan/model/plan.ts";
-import type { DesiredState, Snapshot, StackRules } from "../../../src/core/plan/model/snapshot.ts";
-import { manifestAtKey } from "../../../src/core/plan/model/snapshot.ts";
-import type { StepResult } from "../../../src/core/report/status/summary.ts";
+import {
+  manifestAtKey,
+  type Snapshot,
+  type StackRules,
+} from "../../../src/core/plan/model/snapshot.ts";
+import type { StepResult } from "../../../src/core/plan/model/step-result.ts";
+import type { DesiredState } from "../../../src/core/revisions/desired-state.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
 import type { Random } from "../../property/simulation/random.ts";
 import { applyJsonPatch, applyObject, editObject, withStatus } from "../agent/server-side-apply.ts";

@@ -1,5 +1,5 @@
 import { textAt } from "../../../src/core/model/object/json.ts";
-import type { ObjectStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus } from "../../../src/core/state/status/status-document.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";

@@ -7,9 +7,7 @@ import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Observation } from "../../../src/core/model/object/observation.ts";
 import { buildDesiredObject } from "../../../src/core/plan/desired/desired-object.ts";
-import { isMember } from "../../../src/core/plan/inventory/membership.ts";
 import {
-  type DesiredState,
   manifestAtKey,
   NO_HISTORY,
   type ObjectHistory,
@@ -17,8 +15,10 @@ import {
   type Snapshot,
   type StackRules,
 } from "../../../src/core/plan/model/snapshot.ts";
+import { type DesiredState } from "../../../src/core/revisions/desired-state.ts";
 import { buildGraph } from "../../../src/core/rollout/graph/graph.ts";
 import type { RolloutStatus } from "../../../src/core/rollout/rollout-status.ts";
+import { isMember } from "../../../src/core/state/inventory/membership.ts";
 import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 import { listsOf } from "./other-stack-builder.ts";

@@ -14,7 +14,7 @@ import {
   numberAt,
   textAt,
 } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import { type AuditEntry, auditMark, auditSince } from "../cluster/audit-log.ts";
 import { objectAddressOf } from "../cluster/kube-client.ts";

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { auditMark } from "../cluster/audit-log.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { RolloutRecord } from "../../../src/core/report/documents/rollout-record.ts";
+import type { RolloutRecord } from "../../../src/core/state/status/rollout-record.ts";
 
 const FIRST_START_MS = Date.parse("2020-01-01T00:00:00Z");
 

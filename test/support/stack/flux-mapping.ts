@@ -1,9 +1,9 @@
+import { parseSpec } from "../../../src/core/children/declarations/spec.ts";
+import { readToolObject } from "../../../src/core/children/declarations/tools.ts";
 import { FLUX } from "../../../src/core/compat/flux/flux.ts";
 import { sourceKeysOf } from "../../../src/core/compat/repositories.ts";
 import type { ToolObject } from "../../../src/core/compat/tool.ts";
 import { type StackConfig } from "../../../src/core/config/agent-config.ts";
-import { parseSpec } from "../../../src/core/config/children/spec.ts";
-import { readToolObject } from "../../../src/core/config/children/tools.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { idOf } from "../../../src/core/model/object/live-object.ts";

@@ -10,7 +10,7 @@ import {
   numberAt,
   textAt,
 } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { GiteaFixture } from "../forge/forge-fixture.ts";
 import type { GiteaClient } from "../forge/gitea-client.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";

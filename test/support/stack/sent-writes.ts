@@ -1,6 +1,6 @@
 import { renderJson } from "../../../src/cli/output/document.ts";
 import { isJsonObject, listAt, textAt, textsAt } from "../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { AuditEntry } from "../cluster/audit-log.ts";
 
 /** The kinds that a random state may contain, by resource name. */

@@ -1,4 +1,4 @@
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { type AuditEntry, auditSince } from "../cluster/audit-log.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "./test-stack.ts";

@@ -1,5 +1,5 @@
-import type { Declaration } from "../../../src/core/config/children/declarations.ts";
-import { buildStackTree, type StackTree } from "../../../src/core/config/children/tree.ts";
+import type { Declaration } from "../../../src/core/children/declarations/declarations.ts";
+import { buildStackTree, type StackTree } from "../../../src/core/children/tree.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { Memos } from "../../../src/core/model/base/memoize.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";

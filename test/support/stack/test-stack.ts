@@ -9,10 +9,7 @@ import { previewStack } from "../../../src/agent/operations/preview.ts";
 import { syncStack } from "../../../src/agent/operations/sync.ts";
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../src/agent/stacks/registry.ts";
-import type {
-  ObjectStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";

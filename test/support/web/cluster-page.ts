@@ -1,5 +1,5 @@
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { objectStatus, stackStatus } from "../documents/status-builder.ts";
 import { pageOf, pageStack } from "./page-builder.ts";
 

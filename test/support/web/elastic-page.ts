@@ -1,8 +1,5 @@
-import type {
-  ObjectStatus,
-  StackStatus,
-} from "../../../src/core/report/documents/status-document.ts";
 import type { PageStack } from "../../../src/core/report/page-document.ts";
+import type { ObjectStatus, StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { ago, objectStatus, stackStatus } from "../documents/status-builder.ts";
 import { pageEdge, passRecord } from "./page-builder.ts";
 

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
-import { serializeRollouts } from "../../../src/core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../../src/core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
+import { serializeRollouts } from "../../../src/core/state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../../src/core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { BAD, FIX, GOOD, HOTFIX, ROLLBACK, WINDOW } from "../documents/incidents.ts";
 import { ago, objectStatus, stackStatus } from "../documents/status-builder.ts";
 import { pageOf, pageStack, passRecord } from "./page-builder.ts";

@@ -1,10 +1,10 @@
-import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { Inspection, PodSummary } from "../../../src/core/report/inspection.ts";
 import type {
   PageDocument,
   PageStack,
   PassRecord,
 } from "../../../src/core/report/page-document.ts";
+import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { ago } from "../documents/status-builder.ts";
 
 /** A page with these stacks, for the cluster `demo`. */

@@ -1,5 +1,5 @@
-import type { ObjectStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
+import type { ObjectStatus } from "../../../src/core/state/status/status-document.ts";
 import { ago, blockerStatus, driftStatus } from "../documents/status-builder.ts";
 import {
   BEATS,

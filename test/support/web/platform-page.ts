@@ -1,5 +1,5 @@
-import type { ObjectStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { PageDocument, PageStack } from "../../../src/core/report/page-document.ts";
+import type { ObjectStatus } from "../../../src/core/state/status/status-document.ts";
 import { blockerStatus, objectStatus, stackStatus } from "../documents/status-builder.ts";
 import { pageEdge, pageOf, pageStack } from "./page-builder.ts";
 

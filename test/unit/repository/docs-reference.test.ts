@@ -13,8 +13,8 @@ import { listErrorTexts, listUnadoptedTexts } from "../../../src/cli/explain/err
 import { CONDITION_TEXTS, listReasonTexts, PHASE_TEXTS } from "../../../src/cli/explain/states.ts";
 import type { CodeText } from "../../../src/cli/explain/topic.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
-import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
-import { PHASE_NAMES } from "../../../src/core/report/messages/objects.ts";
+import { stackSchema } from "../../../src/core/state/status/status-document.ts";
+import { PHASE_NAMES } from "../../../src/core/state/wording/objects.ts";
 import { table, withGeneratedParts } from "./generated-parts.ts";
 import { captures, listFiles, ROOT, read, tableRows } from "./manual.ts";
 

@@ -15,6 +15,29 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   demo: ["core", "ports", "agent", "cli"],
 };
 
+/** The top-level folders of core, from the bottom. Each may import only those before it. */
+const SUBJECTS = [
+  "model",
+  "catalogue",
+  "manifests",
+  "drift",
+  "rollout",
+  "state",
+  "config",
+  "compat",
+  "children",
+  "init",
+  "changes",
+  "revisions",
+  "target",
+  "plan",
+  "report",
+  "edits",
+  "release",
+  "notifications",
+  "switch",
+];
+
 /**
  * The parts of core that the simulator may import: types and syntax only, so that it shares no bugs
  * with the planner.
@@ -65,8 +88,8 @@ const MODULE_MEMOS = [
   "adapters/render/build/archive.ts: unpackedCharts",
   // A HelmRelease restarts with new renderers for each change of its values.
   "adapters/render/helm/crds.ts: apisByFile",
-  "core/report/documents/status-predicates.ts: withoutReady",
-  "core/report/messages/objects.ts: findKinds",
+  "core/state/status/status-predicates.ts: withoutReady",
+  "core/state/wording/objects.ts: findKinds",
   "core/drift/ownership/fields/manager-entry.ts: readManagerEntries",
   "core/drift/ownership/fields/path.ts: parseItemElementCached",
   // The graph, its reuse and the judgement of releases search the same settings.
@@ -92,6 +115,10 @@ function layerOf(file: string): string {
   if (file.startsWith(join(SIMULATOR, "demo/"))) return "demo";
   if (file.startsWith(SIMULATOR)) return "simulator";
   return relative(SRC, file).split("/")[0] ?? "";
+}
+
+function subjectOf(file: string): string {
+  return relative(join(SRC, "core"), file).split("/")[0] ?? "";
 }
 
 /** The top-level folder of a simulator file, or `root`. */
@@ -134,6 +161,28 @@ test.each(layeredFiles.map((file) => relative(SRC, file)))(
     expect(forbiddenImports.map((target) => relative(SRC, target))).toEqual([]);
   },
 );
+
+const coreFiles = files.filter((file) => layerOf(file) === "core");
+
+test("SUBJECTS lists the folders of core", () => {
+  expect([...new Set(coreFiles.map(subjectOf))].toSorted()).toEqual(SUBJECTS.toSorted());
+});
+
+test("a subject of core imports only those before it, even for types", () => {
+  const rankOf = (file: string): number => SUBJECTS.indexOf(subjectOf(file));
+  const upwardImports = coreFiles.flatMap((file) =>
+    relativeImportsOf(file)
+      .filter((target) => rankOf(target) > rankOf(file))
+      .map((target) => `${relative(SRC, file)} imports ${relative(SRC, target)}`),
+  );
+  expect(upwardImports).toEqual([]);
+});
+
+test("ARCHITECTURE.md has the subjects in their order", () => {
+  const text = readFileSync(join(ROOT, "ARCHITECTURE.md"), "utf8");
+  const rows = [...text.matchAll(/^\| \[`(\w+)`\]\(src\/core\//gm)];
+  expect(rows.map(([, subject]) => subject)).toEqual(SUBJECTS);
+});
 
 /**
  * Groups the files by `groupOf`, and returns each import cycle between groups as a list of imports.

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 /** Gives codes to the texts that earlier releases stored. */
-const MIGRATION = "core/migration/version-7.ts";
+const MIGRATION = "core/state/migration/version-7.ts";
 
 /** The searches that remain. Add none that decides anything: give the message a code. */
 const EXCEPTIONS = {
@@ -24,7 +24,7 @@ const EXCEPTIONS = {
   "core/report/history/commit-status.ts": ["failed after its rollout"],
   // Constants that are compared within one process, whatever their words are.
   "core/drift/ownership/rules/controller-fields.ts": ["writes its status"],
-  "core/report/documents/other-team.ts": ["another team's stack"],
+  "core/state/status/other-team.ts": ["another team's stack"],
   "core/rollout/reasons.ts": ["it runs"],
   // A text without a code is searched for the names of hidden stacks.
   "web/access/omission.ts": ["a child", "the details involve"],

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type {
   ObjectStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

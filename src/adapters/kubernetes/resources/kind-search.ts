@@ -1,7 +1,7 @@
 import pLimit from "p-limit";
 import { listAt } from "../../../core/model/object/json.ts";
 import { kindKey } from "../../../core/model/object/object-id.ts";
-import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
+import { ANY_KIND } from "../../../core/state/inventory/apply-set.ts";
 import type { KindSearchResult } from "../../../ports/cluster-port.ts";
 import type { AllKinds } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";

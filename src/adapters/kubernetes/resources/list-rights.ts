@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
-import type { ReadonlyOutput } from "../../../core/report/documents/schema-types.ts";
+import type { ReadonlyOutput } from "../../../core/model/values/schema-types.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
 import { reviewAccess } from "./access-review.ts";

@@ -9,8 +9,8 @@ import {
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { DIGEST } from "../../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { describeValidationError } from "../../../core/model/base/problem.ts";
 import { findHighestTags, type TagRules } from "../../../core/model/versions/tags.ts";
-import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommitRelation, SourcePort } from "../../../ports/source-port.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { unpackArtifact, unpackChart } from "../build/archive.ts";

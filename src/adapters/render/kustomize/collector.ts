@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";

@@ -1,4 +1,7 @@
-import { isListedRepository, withoutGitSuffix } from "../../../core/config/children/permissions.ts";
+import {
+  isListedRepository,
+  withoutGitSuffix,
+} from "../../../core/children/settings/permissions.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourceOptions } from "../../git/source.ts";
 import { RemoteAccess } from "./access.ts";

@@ -1,7 +1,6 @@
+import { isListedRepository } from "../../../core/children/settings/permissions.ts";
 import { isSameRepository } from "../../../core/compat/repositories.ts";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { isListedRepository } from "../../../core/config/children/permissions.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { repositoryKey } from "../../../core/config/values/git.ts";
 import { gitUrlOf } from "../../../core/manifests/render/published-chart.ts";
 import type { RetainedLogins } from "../../../ports/renderer.ts";

@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
+import { withoutGitSuffix } from "../../../core/children/settings/permissions.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { withoutGitSuffix } from "../../../core/config/children/permissions.ts";
 import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { isListedRepository } from "../../../core/children/settings/permissions.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { isListedRepository } from "../../../core/config/children/permissions.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { parseGitmodules, resolveSubmoduleUrl } from "../../../core/config/git/submodules.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";

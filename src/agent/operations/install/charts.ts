@@ -1,10 +1,10 @@
+import type { Declarations } from "../../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import type { Declarations } from "../../../core/config/children/declarations.ts";
 import { helmRecordSettingsOf } from "../../../core/config/helm-records.ts";
 import type { LookupRequest } from "../../../core/manifests/render/lookup.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { idOfSelection, objectKey } from "../../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import type { CheckOutOptions, CheckOutResult } from "../../source/checkout.ts";
 import { readHelmRecord } from "../../source/release/helm-records.ts";

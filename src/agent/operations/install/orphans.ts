@@ -10,16 +10,13 @@ import {
   parseObjectId,
 } from "../../../core/model/object/object-id.ts";
 import { unreadable } from "../../../core/model/object/observation.ts";
-import { ANY_KIND, applySetId } from "../../../core/plan/inventory/apply-set.ts";
-import { isMember } from "../../../core/plan/inventory/membership.ts";
-import {
-  readStoredState,
-  stateConfigMapId,
-} from "../../../core/plan/inventory/state-config-map.ts";
-import { stubDeleteHooks } from "../../../core/plan/inventory/stored-delete-hooks.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import { modeInManifest } from "../../../core/plan/model/mode.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
+import { ANY_KIND, applySetId } from "../../../core/state/inventory/apply-set.ts";
+import { isMember } from "../../../core/state/inventory/membership.ts";
+import { readStoredState, stateConfigMapId } from "../../../core/state/objects/state-config-map.ts";
+import { stubDeleteHooks } from "../../../core/state/records/stored-delete-hooks.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { readOrUnreadable } from "../../runtime/reads.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";

@@ -1,7 +1,8 @@
+import { ownAndInheritedTools } from "../../../core/children/declarations/tools.ts";
 import { AccessPolicy, mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
+import { compileHealth } from "../../../core/config/health-rules.ts";
 import { inputSourcesOf } from "../../../core/config/input-sources.ts";
 import { isOwnRole, isUserRole } from "../../../core/config/install/own-roles.ts";
 import {
@@ -26,17 +27,16 @@ import {
 } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
 import { chooseMode, modeInManifest, modeRulesOf } from "../../../core/plan/model/mode.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { USED_BY_PODS } from "../../../core/plan/prune/pod-use.ts";
 import { indexSecretProviders } from "../../../core/plan/prune/secret-successors.ts";
 import { mayRunPods } from "../../../core/release/judgement/kinds.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
 import {
   findLockstepDependentKinds,
   indexAssociations,
 } from "../../../core/rollout/graph/associations/association-index.ts";
 import { findVersionCheckedKeys } from "../../../core/rollout/graph/unversioned.ts";
-import { compileHealth } from "../../../core/rollout/health/configured-rules.ts";
 import { findWorkloadNamespaces, namespacesOf } from "../../../core/rollout/owned/scope.ts";
 import { OWNED_KINDS } from "../../../core/rollout/pods/owner-index.ts";
 import { findRelatedReads } from "../../../core/rollout/pods/related-reads.ts";

@@ -1,5 +1,5 @@
+import { ownAndInheritedTools } from "../../../core/children/declarations/tools.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { ownAndInheritedTools } from "../../../core/config/children/tools.ts";
 import { isSshUrl } from "../../../core/config/git/address.ts";
 import { listSecretUses, type SecretUse } from "../../../core/config/secret-refs.ts";
 import { KNOWN_HOSTS_NAME } from "../../../core/config/surroundings/credentials.ts";

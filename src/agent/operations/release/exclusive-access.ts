@@ -1,7 +1,7 @@
-import { leaseNameOf } from "../../../core/config/children/lease-name.ts";
+import { leaseNameOf } from "../../../core/config/lease-name.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import { pause } from "../../runtime/timers.ts";
 import { whileHolding } from "../../state/stack-leases.ts";

@@ -9,10 +9,10 @@ import {
   objectKey,
   parseKind,
 } from "../../../core/model/object/object-id.ts";
-import { ANY_KIND } from "../../../core/plan/inventory/apply-set.ts";
-import { hasInventory, readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
+import { ANY_KIND } from "../../../core/state/inventory/apply-set.ts";
+import { hasInventory, readStoredState } from "../../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
 import { failedRelease, releaseObject } from "../../apply/release.ts";
 import { listMembers } from "../../cache/member-kinds.ts";
 import {

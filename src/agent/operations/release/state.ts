@@ -3,16 +3,16 @@ import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
-import { controlsRef } from "../../../core/plan/inventory/controls.ts";
-import { inputsSecretId, isInputsSecret } from "../../../core/plan/inventory/inputs-secret.ts";
+import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
+import { controlsRef } from "../../../core/state/objects/controls.ts";
+import { inputsSecretId, isInputsSecret } from "../../../core/state/objects/inputs-secret.ts";
 import {
   isForeignApplySet,
   isStateConfigMapOf,
   leaseRef,
   readStoredState,
   stateConfigMapId,
-} from "../../../core/plan/inventory/state-config-map.ts";
-import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
+} from "../../../core/state/objects/state-config-map.ts";
 import type { LeasePort } from "../../../ports/lease-port.ts";
 import { failedRelease } from "../../apply/release.ts";
 import { deleteRevisions, indexRefOf } from "../../revisions/secrets.ts";

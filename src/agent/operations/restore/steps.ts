@@ -1,6 +1,6 @@
+import { ownEntryOf } from "../../../core/drift/ownership/field-owners.ts";
 import { readManagerEntries } from "../../../core/drift/ownership/fields/manager-entry.ts";
 import { type JsonObject, listAt } from "../../../core/model/object/json.ts";
-import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
 import { referenceTo } from "../../../core/rollout/references/pod-references.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { readLive } from "../../runtime/reads.ts";

@@ -1,14 +1,9 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import type { Declarations } from "../../../core/config/children/declarations.ts";
-import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
-import { hasPlaceholderSettings } from "../../../core/config/children/record.ts";
-import {
-  buildStackTree,
-  declaresChildren,
-  rootNameOf,
-  type StackTree,
-  type TreeInput,
-} from "../../../core/config/children/tree.ts";
+import type { Declarations } from "../../../core/children/declarations/declarations.ts";
+import { buildDependsOnCheck } from "../../../core/children/dependencies.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { hasPlaceholderSettings } from "../../../core/children/settings/record.ts";
+import { buildStackTree, type StackTree, type TreeInput } from "../../../core/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";

@@ -1,4 +1,5 @@
-import { rootNameOf, type StackTree } from "../../../core/config/children/tree.ts";
+import { type StackTree } from "../../../core/children/tree.ts";
+import { rootNameOf } from "../../../core/config/agent-config.ts";
 import type { RenderedStack } from "../../../core/plan/stacks/graph/definition.ts";
 import type { GraphChange } from "../../../core/report/previews/graph.ts";
 import type { Checkout } from "../../source/checkout.ts";

@@ -1,6 +1,6 @@
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { objectKey } from "../../../core/model/object/object-id.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
 import type { MovedObjects, PreviewPlanner } from "./planner.ts";
 
 /** The maximum number of origins to read moved objects from. Each may need a render. */

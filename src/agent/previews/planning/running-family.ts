@@ -1,11 +1,8 @@
 import { LRUCache } from "lru-cache";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import {
-  declaresChildren,
-  rootNameOf,
-  type StackTree,
-  type TreeInput,
-} from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { type StackTree, type TreeInput } from "../../../core/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
+import { followSameRef } from "../../../core/config/stack-set.ts";
 import {
   entriesInFootprint,
   type Footprint,
@@ -13,7 +10,6 @@ import {
 } from "../../../core/manifests/files/footprint.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { Memos } from "../../../core/model/base/memoize.ts";
-import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 import { openMergedSources } from "../repository/merged-source.ts";

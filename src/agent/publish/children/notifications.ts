@@ -1,9 +1,6 @@
 import type { OutputMask } from "../../../core/model/masking/output-mask.ts";
+import { groupNotifications, mergeNotifications } from "../../../core/notifications/children.ts";
 import { type Notification, selectsStack } from "../../../core/report/documents/notification.ts";
-import {
-  groupNotifications,
-  mergeNotifications,
-} from "../../../core/report/notifications/children.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { NotificationPort } from "../../../ports/notification-port.ts";
 import { Timer } from "../../runtime/timers.ts";

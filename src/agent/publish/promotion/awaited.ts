@@ -1,9 +1,9 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
-import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
-import type { PromotionLog } from "../../../core/report/documents/promotion-log.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
+import type { StackSet } from "../../../core/config/stack-set.ts";
+import type { StoredState } from "../../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
+import type { PromotionLog } from "../../../core/state/status/promotion-log.ts";
+import type { RolloutRecord } from "../../../core/state/status/rollout-record.ts";
 import type { StackRegistry } from "../../stacks/registry.ts";
 import { findRequiredStacks } from "./required-stacks.ts";
 

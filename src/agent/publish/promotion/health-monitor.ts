@@ -1,10 +1,10 @@
 import { dequal } from "dequal";
 import { digestDeclarations } from "../../../core/changes/content.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { followSameRef } from "../../../core/config/stack-set.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
-import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
 import {
   CandidateLog,
   CHILDREN,
@@ -18,10 +18,10 @@ import {
   findLag,
   isOnlyPaused,
 } from "../../../core/release/promotion/obstacles.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { Message } from "../../../core/rollout/messages/message.ts";
+import type { RolloutRecord } from "../../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";

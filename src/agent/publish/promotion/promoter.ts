@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import type { PromoteConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
-import { hideInRollout } from "../../../core/drift/proposals/private-values.ts";
+import { hideInRollout } from "../../../core/edits/proposals/private-values.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
@@ -16,10 +16,6 @@ import {
   type ProposalVerdict,
   type WaveReport,
 } from "../../../core/release/promotion/decision.ts";
-import type {
-  PromotionStatus,
-  StackStatus,
-} from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
   explainPromotion,
@@ -27,6 +23,7 @@ import {
   type PromotedStack,
 } from "../../../core/report/messages/promotion.ts";
 import { because, wordsOf } from "../../../core/rollout/messages/message.ts";
+import type { PromotionStatus, StackStatus } from "../../../core/state/status/status-document.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";

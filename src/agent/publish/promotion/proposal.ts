@@ -1,7 +1,6 @@
 import { AgentError } from "../../../core/model/base/errors.ts";
 import { truncate } from "../../../core/model/base/text.ts";
 import type { ProposalVerdict } from "../../../core/release/promotion/decision.ts";
-import type { PromotionStatus } from "../../../core/report/documents/status-document.ts";
 import {
   describePromotionEvent,
   describePromotionRequest,
@@ -9,6 +8,7 @@ import {
   listChanges,
 } from "../../../core/report/messages/promotion.ts";
 import { because } from "../../../core/rollout/messages/message.ts";
+import type { PromotionStatus } from "../../../core/state/status/status-document.ts";
 import type { ForgePort, PostedStatus, PullRequest } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";

@@ -1,6 +1,5 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
-import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
+import type { StackSet } from "../../../core/config/stack-set.ts";
 
 /**
  * The stacks that are promoted together, with their children and what all of them depend on. Only

@@ -1,9 +1,8 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
-import { HIDDEN } from "../../../core/drift/proposals/private-values.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
+import type { StackSet } from "../../../core/config/stack-set.ts";
+import { HIDDEN } from "../../../core/edits/proposals/private-values.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
-import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import { withinMsOf } from "../../../core/release/judgement/observation.ts";
 import { assessPromotionHealth } from "../../../core/release/promotion/obstacles.ts";
 import {
@@ -13,7 +12,6 @@ import {
   toReportedStack,
   toReportedWave,
 } from "../../../core/release/promotion/status-entries.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import {
   nextSequence,
   type ReportSequence,
@@ -30,6 +28,7 @@ import {
 } from "../../../core/report/fleet/status-file.ts";
 import { commitUrl, linksOf } from "../../../core/report/messages/forge-urls.ts";
 import { statusFileMessage } from "../../../core/report/messages/report-commits.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";

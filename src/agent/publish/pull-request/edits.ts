@@ -1,9 +1,9 @@
 import { type Adoption, findCause, isSettledByGit } from "../../../core/drift/adopt/adoption.ts";
 import { isCommitted } from "../../../core/drift/disclosure/withheld-edits.ts";
 import { isByProgram } from "../../../core/drift/edits.ts";
-import { boxKeyOf, isChosen } from "../../../core/drift/proposals/boxes.ts";
-import { restoreValues } from "../../../core/drift/proposals/candidates.ts";
-import { isPending, markMerged } from "../../../core/drift/proposals/outcomes.ts";
+import { boxKeyOf, isChosen } from "../../../core/edits/proposals/boxes.ts";
+import { restoreValues } from "../../../core/edits/proposals/candidates.ts";
+import { isPending, markMerged } from "../../../core/edits/proposals/outcomes.ts";
 import {
   editIdentity,
   isNewObject,
@@ -11,10 +11,10 @@ import {
   type ProposedDrift,
   type ProposedEdit,
   type StoredProposals,
-} from "../../../core/drift/proposals/proposal.ts";
-import type { ShownEdit } from "../../../core/drift/proposals/pull-request.ts";
-import { selectForPullRequest, sortNewestFirst } from "../../../core/drift/proposals/selection.ts";
-import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
+} from "../../../core/edits/proposals/proposal.ts";
+import type { ShownEdit } from "../../../core/edits/proposals/pull-request.ts";
+import { selectForPullRequest, sortNewestFirst } from "../../../core/edits/proposals/selection.ts";
+import type { PullRequestStatus } from "../../../core/state/status/status-document.ts";
 import { findUndoneCommits } from "../../adopt/undone-commits.ts";
 import type { RunningStack } from "../../children/running-stack.ts";
 import { withoutPrivateValues } from "../../edits/candidates.ts";

@@ -1,14 +1,14 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
-import type { LoggedProposal } from "../../../core/drift/log/edit-log.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
+import type { LoggedProposal } from "../../../core/edits/log/edit-log.ts";
 import {
   applyPullRequestOutcomes,
   copyChildProposals,
-} from "../../../core/drift/proposals/children.ts";
-import { countOffered } from "../../../core/drift/proposals/outcomes.ts";
-import type { ProposalList, ProposedEdit } from "../../../core/drift/proposals/proposal.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
-import type { PullRequestStatus } from "../../../core/report/documents/status-document.ts";
+} from "../../../core/edits/proposals/children.ts";
+import { countOffered } from "../../../core/edits/proposals/outcomes.ts";
+import type { ProposalList, ProposedEdit } from "../../../core/edits/proposals/proposal.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
+import type { PullRequestStatus } from "../../../core/state/status/status-document.ts";
 import { readEditLog } from "../../edits/log-text.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { RegisteredStack } from "../../stacks/registry.ts";

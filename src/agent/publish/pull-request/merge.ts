@@ -1,6 +1,6 @@
-import { readTicks, readTrailers } from "../../../core/drift/proposals/boxes.ts";
-import { applyMergedCommit, isPending } from "../../../core/drift/proposals/outcomes.ts";
-import { explainEarlyMerge } from "../../../core/drift/proposals/pull-request.ts";
+import { readTicks, readTrailers } from "../../../core/edits/proposals/boxes.ts";
+import { applyMergedCommit, isPending } from "../../../core/edits/proposals/outcomes.ts";
+import { explainEarlyMerge } from "../../../core/edits/proposals/pull-request.ts";
 import { ForgeError, tolerate } from "../../../core/model/base/errors.ts";
 import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
 import type { PullRequestContext } from "./edits.ts";

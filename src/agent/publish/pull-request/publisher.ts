@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
-import { isPending } from "../../../core/drift/proposals/outcomes.ts";
-import { editIdentity } from "../../../core/drift/proposals/proposal.ts";
+import { isPending } from "../../../core/edits/proposals/outcomes.ts";
+import { editIdentity } from "../../../core/edits/proposals/proposal.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import type { StackEditLog } from "../../edits/stack-edit-log.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";

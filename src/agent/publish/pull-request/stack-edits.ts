@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Adoption } from "../../../core/drift/adopt/adoption.ts";
 import type { ParseBudget } from "../../../core/drift/adopt/parse-budget.ts";
-import type { ProposedDrift } from "../../../core/drift/proposals/proposal.ts";
+import type { ProposedDrift } from "../../../core/edits/proposals/proposal.ts";
 import { once } from "../../../core/model/base/memoize.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
 import { readEditable } from "../../adopt/draft-commit.ts";
 import { adoptEdits } from "../../adopt/edits.ts";
 import { adoptInNewFiles } from "../../adopt/new-files.ts";

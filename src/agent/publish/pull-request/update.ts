@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { adoptBranchOf } from "../../../core/config/values/git.ts";
-import { haveSameEdits, readTicks } from "../../../core/drift/proposals/boxes.ts";
+import { haveSameEdits, readTicks } from "../../../core/edits/proposals/boxes.ts";
 import {
   applyPullRequestState,
   applyTicks,
@@ -9,15 +9,15 @@ import {
   countOffered,
   hasNewChoice,
   setOpenedNumber,
-} from "../../../core/drift/proposals/outcomes.ts";
-import { editIdentity, UNCONFIRMED_PULL_REQUEST } from "../../../core/drift/proposals/proposal.ts";
+} from "../../../core/edits/proposals/outcomes.ts";
+import { editIdentity, UNCONFIRMED_PULL_REQUEST } from "../../../core/edits/proposals/proposal.ts";
 import {
   type RenderedPullRequest,
   renderPullRequest,
   type ShownEdit,
-} from "../../../core/drift/proposals/pull-request.ts";
+} from "../../../core/edits/proposals/pull-request.ts";
+import { reportPaths } from "../../../core/edits/report/plan.ts";
 import { ForgeError } from "../../../core/model/base/errors.ts";
-import { reportPaths } from "../../../core/report/plan.ts";
 import type { ForgePort, PullRequest, PullRequestText } from "../../../ports/forge-port.ts";
 import type {
   ProposalBranchPort,

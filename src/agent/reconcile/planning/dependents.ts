@@ -14,10 +14,10 @@ import {
   objectKey,
   parseKind,
 } from "../../../core/model/object/object-id.ts";
-import { APPLY_SET_KEYS, type ApplySetScope } from "../../../core/plan/inventory/apply-set.ts";
-import { applySetToolOf, readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { FoundDependents, UnlistedKind } from "../../../core/plan/model/snapshot.ts";
 import { findLockstepDependentKinds } from "../../../core/rollout/graph/associations/association-index.ts";
+import { APPLY_SET_KEYS, type ApplySetScope } from "../../../core/state/inventory/apply-set.ts";
+import { applySetToolOf, readStoredState } from "../../../core/state/objects/state-config-map.ts";
 import type { Announcer } from "../../apply/announcer.ts";
 import type { ScopedCluster } from "../../runtime/access/scoped-cluster.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";

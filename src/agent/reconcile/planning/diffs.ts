@@ -5,11 +5,8 @@ import { objectKey } from "../../../core/model/object/object-id.ts";
 import { type ObjectPlan } from "../../../core/plan/model/plan.ts";
 import { preflightKey } from "../../../core/plan/model/snapshot.ts";
 import { diffChange } from "../../../core/report/diff/change.ts";
-import {
-  type ObjectStatus,
-  type StackStatus,
-} from "../../../core/report/documents/status-document.ts";
 import { withCalls } from "../../../core/report/status/calls.ts";
+import { type ObjectStatus, type StackStatus } from "../../../core/state/status/status-document.ts";
 import { type StackSetup } from "../../runtime/setup.ts";
 import { dryRun } from "./cluster-queries.ts";
 import { type PlannedPass } from "./planner-state.ts";

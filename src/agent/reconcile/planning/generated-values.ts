@@ -20,11 +20,8 @@ import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/o
 import { type EarlierUse, findEarlierUse } from "../../../core/plan/desired/earlier-use.ts";
 import { findWriter, toRenderedObject } from "../../../core/plan/desired/rendered-object.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
-import {
-  type DesiredState,
-  type EarlierManifest,
-  type Snapshot,
-} from "../../../core/plan/model/snapshot.ts";
+import { type EarlierManifest, type Snapshot } from "../../../core/plan/model/snapshot.ts";
+import { type DesiredState } from "../../../core/revisions/desired-state.ts";
 import type { KeptValueStore } from "../../revisions/kept-values.ts";
 
 /** The delay before an unreadable workload or claim is read again. */

@@ -1,5 +1,4 @@
 import type { ObjectFights } from "../../../core/drift/fights/fight.ts";
-import { parseHookState } from "../../../core/manifests/hooks/state.ts";
 import { UNKNOWN_DIGEST } from "../../../core/manifests/inputs/render-digest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
 import { haveSameItems } from "../../../core/model/base/memoize.ts";
@@ -8,9 +7,6 @@ import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.
 import type { Observation } from "../../../core/model/object/observation.ts";
 import { readPodChanges, renderPodChanges } from "../../../core/plan/calls/stored.ts";
 import { renderImageHistories } from "../../../core/plan/images/stored.ts";
-import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
-import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
-import { readFights, renderFights } from "../../../core/plan/inventory/stored-fights.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
 import {
   NO_HISTORY,
@@ -19,12 +15,16 @@ import {
 } from "../../../core/plan/model/snapshot.ts";
 import { restoreProgress } from "../../../core/plan/result/standstill.ts";
 import { listProving } from "../../../core/release/judgement/workloads.ts";
-import type { PodChange } from "../../../core/report/documents/pod-change.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { isAwaitingApply } from "../../../core/report/documents/status-predicates.ts";
 import { restoreCrashLog } from "../../../core/rollout/crashes/streak.ts";
+import { parseHookState } from "../../../core/rollout/hooks/state.ts";
 import { renderReads, restoreReads } from "../../../core/rollout/restart/stored-reads.ts";
 import type { ImageHistory } from "../../../core/rollout/versions/image-history.ts";
+import type { StoredState } from "../../../core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../../core/state/records/rollout-history.ts";
+import { readFights, renderFights } from "../../../core/state/records/stored-fights.ts";
+import type { PodChange } from "../../../core/state/status/pod-change.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import { isAwaitingApply } from "../../../core/state/status/status-predicates.ts";
 
 /** The planner's history of each object, and the part of it that the state ConfigMap stores. */
 export class ObjectHistoryStore {

@@ -1,13 +1,13 @@
+import { ownEntryOf } from "../../../core/drift/ownership/field-owners.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
 import { createdAt } from "../../../core/model/object/live-object.ts";
-import { ownEntryOf } from "../../../core/plan/inventory/membership.ts";
-import type { StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import {
   assessRemains,
   findUnrecordedWrites,
   type Remains,
 } from "../../../core/plan/policy/unrecorded-writes.ts";
 import { heldFor, type Message } from "../../../core/rollout/messages/message.ts";
+import type { StoredState } from "../../../core/state/objects/state-config-map.ts";
 import type { ObservedState } from "../../cache/observed-state.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";

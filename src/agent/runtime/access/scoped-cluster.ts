@@ -17,8 +17,8 @@ import {
   type Presence,
   unreadable,
 } from "../../../core/model/object/observation.ts";
-import type { ErrorStatus } from "../../../core/report/documents/status-document.ts";
 import type { ContainerLogRequest } from "../../../core/report/inspection.ts";
+import type { ErrorStatus } from "../../../core/state/status/status-document.ts";
 import type {
   ClusterPort,
   KindSearchResult,

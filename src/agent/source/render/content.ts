@@ -1,30 +1,24 @@
+import { type ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
+import { chooseAutomation, isListedForApply } from "../../../core/children/automation/selection.ts";
+import {
+  type AutomationNeeds,
+  scanUnreadDeclaration,
+  type UnreadDeclaration,
+} from "../../../core/children/declarations/declarations.ts";
+import {
+  needsDefaultBranch,
+  withDefaultBranch,
+} from "../../../core/children/declarations/default-branch.ts";
+import { matchObjectsOfChildren } from "../../../core/children/declarations/subfolders.ts";
+import { toolsNamed } from "../../../core/children/declarations/tools.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
 import { GROUPS } from "../../../core/compat/flux/names.ts";
 import { replacedIdOf } from "../../../core/compat/flux/replaced-object.ts";
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import {
-  chooseAutomation,
-  isListedForApply,
-} from "../../../core/config/children/automation/selection.ts";
-import {
-  type AutomationNeeds,
-  scanUnreadDeclaration,
-  type UnreadDeclaration,
-} from "../../../core/config/children/declarations.ts";
-import {
-  needsDefaultBranch,
-  withDefaultBranch,
-} from "../../../core/config/children/default-branch.ts";
-import { matchObjectsOfChildren } from "../../../core/config/children/subfolders.ts";
-import { toolsNamed } from "../../../core/config/children/tools.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
-import {
-  type Exclusion,
-  exclusionWarning,
-  type ToolName,
-} from "../../../core/manifests/files/conventions.ts";
+import { type Exclusion, exclusionWarning } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
 import { folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts";
@@ -35,9 +29,9 @@ import type {
   ParsedFile,
   ParsedManifest,
   SkippedInput,
+  SourceFile,
   Warning,
 } from "../../../core/manifests/manifest.ts";
-import { type SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";

@@ -1,5 +1,3 @@
-import type { ToolObject } from "../../../core/compat/tool.ts";
-import { isInAllow, type StackConfig } from "../../../core/config/agent-config.ts";
 import {
   type Declaration,
   type Declarations,
@@ -9,25 +7,27 @@ import {
   readDeclaration,
   resemblesDeclaration,
   type UnreadDeclaration,
-} from "../../../core/config/children/declarations.ts";
+} from "../../../core/children/declarations/declarations.ts";
 import {
   declareFolder,
   matchFolders,
   nameFolder,
   withFolderDefaults,
-} from "../../../core/config/children/folders.ts";
+} from "../../../core/children/declarations/folders.ts";
 import {
   checkKindSpelling,
   describeDeclaringKind,
   findSimilarKind,
-} from "../../../core/config/children/misspelled-kinds.ts";
-import { findRefusedKeys } from "../../../core/config/children/spec.ts";
+} from "../../../core/children/declarations/misspelled-kinds.ts";
+import { findRefusedKeys } from "../../../core/children/declarations/spec.ts";
 import {
   belongsToTool,
   declareToolObject,
   readToolObject,
   toolsNamed,
-} from "../../../core/config/children/tools.ts";
+} from "../../../core/children/declarations/tools.ts";
+import type { ToolObject } from "../../../core/compat/tool.ts";
+import { isInAllow, type StackConfig } from "../../../core/config/agent-config.ts";
 import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import {

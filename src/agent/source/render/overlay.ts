@@ -1,7 +1,7 @@
 import { posix } from "node:path";
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
   type FileSelection,

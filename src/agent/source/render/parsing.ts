@@ -1,7 +1,7 @@
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isSkippedByArgoCd } from "../../../core/manifests/files/argocd-files.ts";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile } from "../../../core/manifests/manifest.ts";

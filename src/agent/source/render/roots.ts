@@ -1,5 +1,6 @@
-import { manifestOfRoot, ROOTS_FILE, rootsOf } from "../../../core/compat/roots.ts";
+import { manifestOfRoot } from "../../../core/compat/roots.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { ROOTS_FILE, rootsOf } from "../../../core/config/roots.ts";
 import type { ParsedFile, ParsedManifest } from "../../../core/manifests/manifest.ts";
 import { parseGeneratedObject } from "./application-set.ts";
 import type { RenderOptions } from "./outputs.ts";

@@ -1,5 +1,5 @@
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../../ports/renderer.ts";

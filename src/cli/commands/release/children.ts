@@ -1,8 +1,8 @@
 import { readStatusJson, type StackToRelease } from "../../../agent/operations/release/state.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";

@@ -8,14 +8,14 @@ import {
   type SuccessorsByStack,
 } from "../../../agent/operations/release/stack.ts";
 import { deleteLeasesWhenFree } from "../../../agent/operations/release/state.ts";
-import { groupLeaseNamesOf } from "../../../core/config/children/lease-name.ts";
+import { groupLeaseNamesOf } from "../../../core/config/lease-name.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
   ReleaseDocument,
   ReleasedObject,
 } from "../../../core/report/documents/release-document.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { type Line, paintLines } from "../../terminal/line.ts";

@@ -1,7 +1,7 @@
 import { withArgoSettings } from "../../../agent/operations/release/argo-settings.ts";
 import type { SuccessorsByStack } from "../../../agent/operations/release/stack.ts";
-import { findSuccessors } from "../../../core/config/children/successors.ts";
-import { readRecordedChild } from "../../../core/plan/inventory/child-record.ts";
+import { findSuccessors } from "../../../core/children/successors.ts";
+import { readRecordedChild } from "../../../core/state/records/child-record.ts";
 import { listChildStates } from "../../context/children/recorded.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
 import type { ReleaseTarget } from "./targets.ts";

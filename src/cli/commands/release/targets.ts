@@ -28,9 +28,9 @@ import {
   parseObjectId,
 } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
-import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
+import { stateConfigMapId } from "../../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
 import { invalid } from "../../arguments/problems.ts";
 import { checkOutAllOffline, modeInStack } from "../../context/checkouts.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";

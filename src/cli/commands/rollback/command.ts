@@ -10,26 +10,23 @@ import {
 } from "../../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { ServerError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { listText } from "../../../core/model/base/text.ts";
+import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
+import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
+import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import { parseRollback, type StoredRollback } from "../../../core/state/records/stored-rollback.ts";
 import {
   type ChosenRollback,
   chooseRollback,
   explainNamespaceOrPathChange,
   type RollbackChoice,
   type RollbackRequest,
-} from "../../../core/plan/inventory/rollback-target.ts";
-import {
-  parseRollback,
-  type StoredRollback,
-} from "../../../core/plan/inventory/stored-rollback.ts";
-import { readTreeHistory } from "../../../core/plan/inventory/tree-history.ts";
-import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
-import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+} from "../../../core/state/rollback/rollback-target.ts";
+import { readTreeHistory } from "../../../core/state/rollback/tree-history.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
 import { showDocument } from "../../output/document.ts";

@@ -1,21 +1,6 @@
 import { listText, shortCommit } from "../../../core/model/base/text.ts";
-import {
-  type RollbackChoice,
-  reverseVersions,
-} from "../../../core/plan/inventory/rollback-target.ts";
 import { describeDowngrade, warnOfDowngrade } from "../../../core/plan/policy/downgrade.ts";
-import {
-  blamedCommit,
-  changeOf,
-  headlineOf,
-  listNotableBlame,
-  nameCandidates,
-  nameRollout,
-  recordedCommit,
-} from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { listUnreadyIfApplied } from "../../../core/report/history/rollback-result.ts";
 import {
   listActiveHooks,
@@ -25,6 +10,21 @@ import {
   warnOfSecrets,
 } from "../../../core/report/messages/incidents.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
+import {
+  type RollbackChoice,
+  reverseVersions,
+} from "../../../core/state/rollback/rollback-target.ts";
+import {
+  blamedCommit,
+  changeOf,
+  headlineOf,
+  listNotableBlame,
+  nameCandidates,
+  nameRollout,
+  recordedCommit,
+} from "../../../core/state/status/named-commit.ts";
+import type { RolloutRecord } from "../../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import { ageText } from "../../status/descriptions.ts";
 import { listPlans } from "../../status/plan.ts";
 import { type PlanParts, paintPlan } from "../../status/plan-parts.ts";

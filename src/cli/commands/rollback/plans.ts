@@ -6,12 +6,12 @@ import {
 import { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { withDeadline } from "../../../agent/runtime/timers.ts";
 import { StackRegistry } from "../../../agent/stacks/registry.ts";
-import { restoreChild } from "../../../core/config/children/recorded.ts";
-import type { StoredRollback } from "../../../core/plan/inventory/stored-rollback.ts";
+import { restoreChild } from "../../../core/children/recorded.ts";
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
+import type { StoredRollback } from "../../../core/state/records/stored-rollback.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";
 import { type ChildStates, findChildRollbacks, findRestoredChildren } from "./children.ts";

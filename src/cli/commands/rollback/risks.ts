@@ -1,7 +1,7 @@
 import { listText } from "../../../core/model/base/text.ts";
 import { isDatabaseDowngrade } from "../../../core/plan/policy/downgrade.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import { findMigration } from "../../../core/report/documents/rollout-record.ts";
+import { findMigration } from "../../../core/state/status/rollout-record.ts";
 import type { CommandRun } from "../../invocation/invocation.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";

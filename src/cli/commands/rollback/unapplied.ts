@@ -1,11 +1,7 @@
 import { shortCommit } from "../../../core/model/base/text.ts";
-import {
-  changeOf,
-  changingCommit,
-  nameRollout,
-} from "../../../core/report/documents/named-commit.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import { changeOf, changingCommit, nameRollout } from "../../../core/state/status/named-commit.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 
 /**
  * Finds a newest commit that is invalid and began no rollout. A user who means to undo that commit

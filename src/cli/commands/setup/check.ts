@@ -2,13 +2,14 @@ import { stringify } from "yaml";
 import { hasAllPermissionsOfRole } from "../../../agent/operations/install/grants.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import { readOrElse } from "../../../agent/runtime/reads.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import {
   type AgentConfig,
   forgeOf,
   forgeSectionOf,
+  rootNameOf,
   type StackConfig,
 } from "../../../core/config/agent-config.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
 import {
@@ -19,11 +20,15 @@ import {
 } from "../../../core/config/install/rbac.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
-import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import {
+  describeValidationError,
+  type Parsed,
+  type Problem,
+} from "../../../core/model/base/problem.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
 import { countText, shortCommit } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
-import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
+import { describeApiError } from "../../../core/report/messages/errors.ts";
 import { installCommand } from "../../../core/report/messages/permissions.ts";
 import type { ClusterInspector } from "../../../ports/inspector.ts";
 import type { CommandOf } from "../../arguments/command.ts";

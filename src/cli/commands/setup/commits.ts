@@ -1,5 +1,5 @@
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";

@@ -1,6 +1,9 @@
 import { isPageOpen } from "../../../core/config/access/open-page.ts";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
+import {
+  type AgentConfig,
+  rootNameOf,
+  type StackConfig,
+} from "../../../core/config/agent-config.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 
 /** A safe default that the configuration has turned off. */

@@ -1,12 +1,15 @@
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
+import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { predecessorsOf } from "../../../core/config/children/tools.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { type Installation } from "../../../core/config/install/manifests.ts";
 import { EVERY_PERMISSION, rulesByNamespace } from "../../../core/config/install/rbac.ts";
-import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
+import {
+  describeValidationError,
+  type Parsed,
+  type Problem,
+} from "../../../core/model/base/problem.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
-import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { StacksByRef } from "./commits.ts";
 import { hasInstallation, readUnlessAwaitingOutput, withInstallation } from "./self-management.ts";

@@ -5,9 +5,13 @@ import type {
 } from "../../../agent/operations/install/permissions.ts";
 import { readLive, readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import { findNameConflict } from "../../../agent/state/child-name.ts";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { findChildrenFromState } from "../../../core/children/recorded.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import {
+  type AgentConfig,
+  rootNameOf,
+  type StackConfig,
+} from "../../../core/config/agent-config.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
@@ -16,15 +20,15 @@ import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { textAt, valueAt } from "../../../core/model/object/json.ts";
 import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts";
 import type { ResourceNames } from "../../../core/model/object/resource-names.ts";
-import { findLastGood, parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
+import type { DesiredState } from "../../../core/revisions/desired-state.ts";
 import {
   readStoredState,
   type StoredState,
   stateConfigMapId,
-} from "../../../core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../../core/plan/inventory/stored-rollback.ts";
-import type { DesiredState } from "../../../core/plan/model/snapshot.ts";
-import { isGoodRollout } from "../../../core/report/documents/rollout-record.ts";
+} from "../../../core/state/objects/state-config-map.ts";
+import { findLastGood, parseRollouts } from "../../../core/state/records/rollout-history.ts";
+import { parseRollback } from "../../../core/state/records/stored-rollback.ts";
+import { isGoodRollout } from "../../../core/state/status/rollout-record.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { ChildRef } from "../../context/children/declared.ts";
 import { listChildStates } from "../../context/children/recorded.ts";

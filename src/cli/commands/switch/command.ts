@@ -1,7 +1,6 @@
 import { pause } from "../../../agent/runtime/timers.ts";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { predecessorsOf } from "../../../core/config/children/tools.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { listText, settingDurationText } from "../../../core/model/base/text.ts";
 import { nextStepBack } from "../../../core/switch/back.ts";

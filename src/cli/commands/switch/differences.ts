@@ -6,9 +6,9 @@ import { ARGO_CD_ADDONS, KEEL } from "../../../core/catalogue/delivery/automatio
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import { hasForceMark } from "../../../core/catalogue/protections/force-marks.ts";
 import { findProtections } from "../../../core/catalogue/protections/matching.ts";
+import { allowsManager, usesKeel } from "../../../core/children/automation/keel.ts";
 import type { ToolObject } from "../../../core/compat/tool.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { allowsManager, usesKeel } from "../../../core/config/children/automation/keel.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { objectAt, valueAt } from "../../../core/model/object/json.ts";
 import { ROLLING_KINDS } from "../../../core/model/object/kind-family.ts";
@@ -19,9 +19,9 @@ import { holdsData } from "../../../core/plan/policy/data-loss.ts";
 import { isProtectedKind } from "../../../core/plan/policy/keep.ts";
 import { ENCLOSING_KINDS } from "../../../core/plan/prune/removal.ts";
 import type { StackContents } from "../../../core/report/diff/switch-effects.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { restartAnnotationOf } from "../../../core/rollout/restart/rules.ts";
 import { findConfigSources, isFollowedByDefault } from "../../../core/rollout/restart/sources.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 
 interface Application {

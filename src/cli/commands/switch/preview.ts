@@ -1,8 +1,9 @@
+import { describeValidationError } from "../../../core/model/base/problem.ts";
 import { countText, listText } from "../../../core/model/base/text.ts";
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import { findSwitchEffects, type SwitchEffects } from "../../../core/report/diff/switch-effects.ts";
-import type { ObjectStatus, StackStatus } from "../../../core/report/documents/status-document.ts";
-import { describeApiError, describeValidationError } from "../../../core/report/messages/errors.ts";
+import { describeApiError } from "../../../core/report/messages/errors.ts";
+import type { ObjectStatus, StackStatus } from "../../../core/state/status/status-document.ts";
 import type { Invocation } from "../../invocation/invocation.ts";
 import { hasStackError } from "../../output/exit-code.ts";
 import { listSwitchEffects } from "../../status/switch-effects.ts";

@@ -5,8 +5,7 @@ import { selectAll } from "../../../agent/runtime/selections.ts";
 import { readStateObject } from "../../../agent/state/store.ts";
 import { GITOPS_TOOL_FACTS } from "../../../core/catalogue/delivery/agents.ts";
 import type { Tool } from "../../../core/compat/tool.ts";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { findClusterSecret, identifyCluster } from "../../../core/config/surroundings/cluster.ts";
 import { readArgoObject, SECRET_TYPE_LABEL } from "../../../core/config/surroundings/objects.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
@@ -16,15 +15,12 @@ import { countText } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { idOf, refOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
 import { apiVersionOf, objectKey } from "../../../core/model/object/object-id.ts";
-import {
-  readStoredState,
-  stateConfigMapId,
-} from "../../../core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
+import { readStoredState, stateConfigMapId } from "../../../core/state/objects/state-config-map.ts";
+import { readStatus } from "../../../core/state/records/stored-status.ts";
 import {
   formatSwitchRecord,
   parseSwitchRecord,
-} from "../../../core/plan/inventory/switch-record.ts";
+} from "../../../core/state/records/switch-record.ts";
 import { RELEASED } from "../../../core/switch/back.ts";
 import type { Edit } from "../../../core/switch/edits.ts";
 import { fetchRequestOf } from "../../../core/switch/forward.ts";

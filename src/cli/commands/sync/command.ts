@@ -18,14 +18,14 @@ import {
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { readOrUnreadable } from "../../../agent/runtime/reads.ts";
 import type { Term } from "../../../agent/runtime/term.ts";
-import { leaseNameOf } from "../../../core/config/children/lease-name.ts";
-import { declaresChildren } from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { leaseNameOf } from "../../../core/config/lease-name.ts";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { durationText } from "../../../core/model/base/text.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { warnOfUndoneRollout } from "../../../core/report/messages/rollouts.ts";
-import { withVerdict } from "../../../core/report/verdict/assessment.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import { withVerdict } from "../../../core/state/verdict/assessment.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { oneStackRequiredProblem, unreviewedTipProblem } from "../../arguments/problems.ts";
 import type { OpenedStack } from "../../context/command-context.ts";

@@ -1,11 +1,11 @@
 import { hasEnvironments } from "../../../agent/environments/set.ts";
+import { toolsNamed } from "../../../core/children/declarations/tools.ts";
 import { UNKNOWN_ADDRESS } from "../../../core/compat/argocd/project.ts";
 import { describeToolObject } from "../../../core/compat/tool.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
-import { toolsNamed } from "../../../core/config/children/tools.ts";
+import { descendsFrom } from "../../../core/config/stack-set.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import type { FindingCode, Problem } from "../../../core/model/base/problem.ts";
-import { descendsFrom } from "../../../core/plan/stacks/stack-set.ts";
 import type { OfflineResult } from "../../context/checkouts.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 

@@ -1,9 +1,9 @@
 import { type CheckOutResult, checkOutSettingsOf } from "../../../agent/source/checkout.ts";
 import { METADATA_WITHOUT_CREATE } from "../../../agent/source/render/namespace.ts";
+import { buildDependsOnCheck } from "../../../core/children/dependencies.ts";
 import { describeMissingLogin } from "../../../core/compat/flux/cloud-login.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { warnAboutChecks } from "../../../core/config/analysis.ts";
-import { buildDependsOnCheck } from "../../../core/config/children/dependencies.ts";
 import { warnOfAutoscaledReplicas } from "../../../core/drift/unmanaged/warnings.ts";
 import type { Warning } from "../../../core/manifests/manifest.ts";
 import {
@@ -12,16 +12,13 @@ import {
 } from "../../../core/manifests/repeated-warnings.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import { describeValidationError, type Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { type GraphFinding, problemsOf } from "../../../core/plan/stacks/graph/finding.ts";
 import { applyOverrides } from "../../../core/plan/stacks/overrides.ts";
-import type { LeftOutStatus } from "../../../core/report/documents/status-document.ts";
 import { describeSkippedFiles } from "../../../core/report/entries/skipped-files.ts";
-import {
-  describeValidationError,
-  explainSkippedFiles,
-} from "../../../core/report/messages/errors.ts";
+import { explainSkippedFiles } from "../../../core/report/messages/errors.ts";
+import type { LeftOutStatus } from "../../../core/state/status/status-document.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { checkOutAllOffline, describeUnreadClusterInputs } from "../../context/checkouts.ts";
 import {

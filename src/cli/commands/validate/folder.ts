@@ -1,4 +1,4 @@
-import { rootNameOf } from "../../../core/config/children/tree.ts";
+import { rootNameOf } from "../../../core/config/agent-config.ts";
 import type { LocalPath } from "../../../ports/source-port.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { withSelectedStacks } from "../../context/children/selection.ts";

@@ -1,6 +1,6 @@
 import type { CheckOutResult } from "../../../agent/source/checkout.ts";
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import { type JoinedGraph, joinGraphs } from "../../../core/plan/stacks/graph/graph.ts";
 import { checkOutOffline, describeUnreadClusterInputs } from "../../context/checkouts.ts";

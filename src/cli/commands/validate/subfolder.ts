@@ -1,5 +1,5 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { LocalPath } from "../../../ports/source-port.ts";

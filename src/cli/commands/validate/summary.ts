@@ -1,7 +1,6 @@
 import { mergeRepeatedWarnings } from "../../../core/manifests/repeated-warnings.ts";
-import type { Problem } from "../../../core/model/base/problem.ts";
+import { describeValidationError, type Problem } from "../../../core/model/base/problem.ts";
 import { countText, truncate } from "../../../core/model/base/text.ts";
-import { describeValidationError } from "../../../core/report/messages/errors.ts";
 import type { Line } from "../../terminal/line.ts";
 import type { Applications, ExplainedObject } from "./applications.ts";
 

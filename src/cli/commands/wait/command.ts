@@ -5,26 +5,26 @@ import {
   waitForCommit,
 } from "../../../agent/operations/wait.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { followSameRef } from "../../../core/config/stack-set.ts";
 import { AgentError } from "../../../core/model/base/errors.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { countText, durationText, shortCommit } from "../../../core/model/base/text.ts";
-import { followSameRef } from "../../../core/plan/stacks/stack-set.ts";
-import { nameCandidates } from "../../../core/report/documents/named-commit.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
-import { isStackOff } from "../../../core/report/documents/status-predicates.ts";
+import { explainFailedRequests } from "../../../core/report/messages/errors.ts";
+import { approveCommand, explainApproval } from "../../../core/report/messages/incidents.ts";
+import { DETAILED_STACKS_MAX } from "../../../core/report/messages/overview.ts";
+import { describeState, explainNotEnforcing } from "../../../core/report/messages/stack-state.ts";
+import { emptyStatus } from "../../../core/report/status/empty-status.ts";
+import { nameCandidates } from "../../../core/state/status/named-commit.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import { isStackOff } from "../../../core/state/status/status-predicates.ts";
+import { assess } from "../../../core/state/verdict/assessment.ts";
+import { triage } from "../../../core/state/verdict/triage.ts";
 import {
   explainCheck,
   findFailedCheck,
   findHoldingCheck,
-} from "../../../core/report/messages/checks.ts";
-import { explainFailedRequests } from "../../../core/report/messages/errors.ts";
-import { approveCommand, explainApproval } from "../../../core/report/messages/incidents.ts";
-import { createObjectNamer } from "../../../core/report/messages/objects.ts";
-import { DETAILED_STACKS_MAX } from "../../../core/report/messages/overview.ts";
-import { describeState, explainNotEnforcing } from "../../../core/report/messages/stack-state.ts";
-import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import { assess } from "../../../core/report/verdict/assessment.ts";
-import { triage } from "../../../core/report/verdict/triage.ts";
+} from "../../../core/state/wording/checks.ts";
+import { createObjectNamer } from "../../../core/state/wording/objects.ts";
 import type { CommandRun, InvocationOf } from "../../invocation/invocation.ts";
 import { showDocument } from "../../output/document.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";

@@ -1,8 +1,8 @@
 import type { WaitProgress } from "../../../agent/operations/wait.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
-import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { DETAILED_STACKS_MAX, describeStack } from "../../../core/report/messages/overview.ts";
-import { assess } from "../../../core/report/verdict/assessment.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import { assess } from "../../../core/state/verdict/assessment.ts";
 import type { CommandRun } from "../../invocation/invocation.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";

@@ -1,6 +1,8 @@
 import { selectGlobalProjects } from "../../../core/compat/argocd/global-projects.ts";
 import { DEFAULT_PROJECT } from "../../../core/compat/argocd/project.ts";
-import type { RenderedTree } from "../../../core/config/init/argocd/selection.ts";
+import type { ArgoSettings } from "../../../core/config/surroundings/model.ts";
+import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
+import type { RenderedTree } from "../../../core/init/argocd/selection.ts";
 import {
   copyProject,
   findGlobalProjectsInFiles,
@@ -9,9 +11,7 @@ import {
   hasLimitedDefault,
   readArgoSettings,
   withScopedSecrets,
-} from "../../../core/config/init/projects.ts";
-import type { ArgoSettings } from "../../../core/config/surroundings/model.ts";
-import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
+} from "../../../core/init/projects.ts";
 import { hasManifestExtension } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import type { SourceFile } from "../../../core/manifests/manifest.ts";

@@ -1,23 +1,20 @@
 import { readLive } from "../../../agent/runtime/reads.ts";
-import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import type { Declarations } from "../../../core/config/children/declarations.ts";
+import type { Declarations } from "../../../core/children/declarations/declarations.ts";
 import {
   overlayDeclarations,
   withUnreadChildren,
-} from "../../../core/config/children/newest-declarations.ts";
-import { restoreDeclaration } from "../../../core/config/children/record.ts";
+} from "../../../core/children/declarations/newest-declarations.ts";
+import { restoreDeclaration } from "../../../core/children/settings/record.ts";
+import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
+import { readStoredState, stateConfigMapId } from "../../../core/state/objects/state-config-map.ts";
 import {
   CHILD_LABELS,
   type RecordedChild,
   readRecordedChild,
-} from "../../../core/plan/inventory/child-record.ts";
-import { parseChildrenAhead } from "../../../core/plan/inventory/children-ahead.ts";
-import {
-  readStoredState,
-  stateConfigMapId,
-} from "../../../core/plan/inventory/state-config-map.ts";
+} from "../../../core/state/records/child-record.ts";
+import { parseChildrenAhead } from "../../../core/state/records/children-ahead.ts";
 import { checkOutForCluster } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 

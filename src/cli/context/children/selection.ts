@@ -1,9 +1,12 @@
-import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { findChildrenFromState } from "../../../core/config/children/recorded.ts";
-import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
+import { findChildrenFromState } from "../../../core/children/recorded.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
-import { describeValidationError } from "../../../core/report/messages/errors.ts";
+import {
+  describeValidationError,
+  type Parsed,
+  type Problem,
+} from "../../../core/model/base/problem.ts";
 import type { CommandOptions, PreviewSource } from "../../arguments/command.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import type { CommandContext } from "../command-context.ts";

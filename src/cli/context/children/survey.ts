@@ -1,22 +1,22 @@
-import type { ConfiguredRoot } from "../../../core/compat/roots.ts";
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
+import type { Declarations } from "../../../core/children/declarations/declarations.ts";
+import { findRefMismatch } from "../../../core/children/declarations/self-declaration.ts";
+import type { StackTree } from "../../../core/children/tree.ts";
 import type { AgentConfig } from "../../../core/config/agent-config.ts";
-import type { Declarations } from "../../../core/config/children/declarations.ts";
-import { findRefMismatch } from "../../../core/config/children/self-declaration.ts";
-import type { StackTree } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { type Addition, withAdditions } from "../../../core/config/init/additions.ts";
-import type { RenderedTree } from "../../../core/config/init/argocd/selection.ts";
+import type { ConfiguredRoot } from "../../../core/config/roots.ts";
+import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
+import { repositoryKey } from "../../../core/config/values/git.ts";
+import { withoutUnset } from "../../../core/config/values/settings.ts";
+import { type Addition, withAdditions } from "../../../core/init/additions.ts";
+import type { RenderedTree } from "../../../core/init/argocd/selection.ts";
 import {
   asksForKms,
   findAliases,
   findRequiredSettings,
   withCloudLogins,
   withRequiredSettings,
-} from "../../../core/config/init/needs.ts";
-import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
-import { repositoryKey } from "../../../core/config/values/git.ts";
-import { withoutUnset } from "../../../core/config/values/settings.ts";
-import type { ToolName } from "../../../core/manifests/files/conventions.ts";
+} from "../../../core/init/needs.ts";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";

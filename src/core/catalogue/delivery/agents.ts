@@ -1,4 +1,4 @@
-import type { ToolName } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "./tool-names.ts";
 
 /** How to recognise another GitOps agent in a cluster. */
 interface AgentFacts {

@@ -1,5 +1,6 @@
 import { dequal } from "dequal";
 import { isInAllow, toolChildDefaultsOf } from "../../config/agent-config.ts";
+import { findRoot } from "../../config/roots.ts";
 import {
   type ArgoCluster,
   findOtherCluster,
@@ -12,7 +13,6 @@ import { findProjectDenial, type ProjectLimits } from "../../config/values/proje
 import { withoutUnset } from "../../config/values/settings.ts";
 import { uniqueBy } from "../../model/base/collections.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
-import { findRoot } from "../roots.ts";
 import {
   describeToolObject,
   type Mapping,

@@ -1,10 +1,11 @@
 // Source: GetResourceOverrides and IsExcludedResource in util/settings of github.com/argoproj/argo-cd.
 
 import { z } from "zod";
-import type { ArgoSettings, HealthScript } from "../../config/surroundings/model.ts";
+import type { ArgoSettings } from "../../config/surroundings/model.ts";
 import { type ArgoObject, UNREADABLE_ADVICE } from "../../config/surroundings/objects.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { Json, JsonObject } from "../../model/object/json.ts";
+import type { HealthScript } from "../../rollout/health/script.ts";
 import { GeneratorError, readYaml, validateOrThrow } from "./application-set/parameters.ts";
 import { Diagnostics } from "./diagnostics.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";

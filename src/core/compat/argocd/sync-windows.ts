@@ -1,8 +1,6 @@
 // Source: SyncWindows in pkg/apis/application/v1alpha1/types.go in github.com/argoproj/argo-cd.
 
-import { type Checked, invalid } from "../../config/values/checked.ts";
-import { checkWindowDuration } from "../../config/values/duration.ts";
-import { parseWindowSchedule } from "../../config/values/schedule.ts";
+import { checkWindowDuration, parseWindowSchedule } from "../../config/values/schedule.ts";
 import { withoutUnset } from "../../config/values/settings.ts";
 import { checkTimeZone } from "../../config/values/time-zone.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
@@ -14,6 +12,7 @@ import {
   textsAt,
   valueAt,
 } from "../../model/object/json.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { secondsOf } from "../durations.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";

@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../config/agent-config.ts";
+import { findRoot } from "../../config/roots.ts";
 import { type ArgoCluster, findOtherCluster } from "../../config/surroundings/cluster.ts";
 import { isExcluded } from "../exclusion.ts";
-import { findRoot } from "../roots.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { readsSameFolder } from "./own-application.ts";
 import { splitIntoStacks } from "./sources.ts";

@@ -8,11 +8,10 @@ import {
   stackObjectName,
 } from "../../model/base/stack-object-name.ts";
 import { isOfNamespace, kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import type { AgentConfig, StackConfig } from "../agent-config.ts";
-import { isGroupLeaseName } from "../children/lease-name.ts";
-import { rootNameOf } from "../children/names.ts";
+import { type AgentConfig, rootNameOf, type StackConfig } from "../agent-config.ts";
 import { isForeignEnvironment, isInEnvironmentNamespaces } from "../environments/settings.ts";
 import { inputSourcesOf } from "../input-sources.ts";
+import { isGroupLeaseName } from "../lease-name.ts";
 import { findProjectDenial, permitsAllNamespaces } from "../values/project-limits.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([

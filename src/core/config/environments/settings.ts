@@ -1,7 +1,6 @@
 import { joinWithStars } from "../../model/base/glob.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import type { StackConfig } from "../agent-config.ts";
-import type { Checked } from "../values/checked.ts";
-import { invalid } from "../values/checked.ts";
 import { inferForge } from "../values/forge-address.ts";
 import { repositoryKey } from "../values/git.ts";
 import { pullRequestKey } from "./pull-request.ts";

@@ -1,5 +1,5 @@
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
 import { PROFILES } from "../../catalogue/profiles/profiles.ts";
-import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { SecretRefs, TrustedSigners } from "../../manifests/render/settings.ts";
 import { parseVersionRange } from "../../model/versions/range.ts";
 import type { TagRules } from "../../model/versions/tags.ts";

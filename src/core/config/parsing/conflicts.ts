@@ -1,8 +1,8 @@
-import { toolOfRoot } from "../../compat/roots.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 import { isSshUrl } from "../git/address.ts";
+import { toolOfRoot } from "../roots.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { type ListenAddress, parseListen } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";

@@ -1,5 +1,5 @@
+import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import { isCredentialName } from "../../model/base/credential-names.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
+import { checkDuration } from "../../model/values/duration.ts";
 import { checkHeaderName, checkHeaderValue, checkSecretKey } from "../values/check-headers.ts";
 import { checkHttpUrl, checkPrometheusUrl } from "../values/check-url.ts";
-import { type Checked, invalid } from "../values/checked.ts";
-import { checkDuration } from "../values/duration.ts";
 import { fillPlaceholders } from "../values/placeholders.ts";
 import {
   boundedList,

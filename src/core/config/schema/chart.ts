@@ -4,9 +4,9 @@ import {
   splitCommit,
   splitDigest,
 } from "../../manifests/render/published-chart.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { parseVersionRange } from "../../model/versions/range.ts";
 import { isRemoteUrl } from "../git/address.ts";
-import { type Checked, invalid } from "../values/checked.ts";
 import { checkSourceUrl } from "../values/git.ts";
 import { checkHostAndPort } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";

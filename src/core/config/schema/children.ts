@@ -4,9 +4,9 @@ import {
   NOTIFICATION_KINDS,
   SOURCE_KINDS,
 } from "../../catalogue/delivery/automation.ts";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
+import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { checkHeaderName } from "../values/check-headers.ts";
-import { type Checked, invalid } from "../values/checked.ts";
 import { kindOfEntry } from "../values/entries.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { childGatesConfig } from "./analysis.ts";

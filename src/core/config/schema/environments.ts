@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { type Checked, invalid } from "../values/checked.ts";
-import { checkDuration } from "../values/duration.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
+import { checkDuration } from "../../model/values/duration.ts";
 import { checkForgeRepository } from "../values/forge-address.ts";
 import { section, text, wholeNumber } from "./fields.ts";
 import { forgeKeys } from "./reports.ts";

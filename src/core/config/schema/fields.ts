@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Checked } from "../values/checked.ts";
+import type { Checked } from "../../model/values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { checkNamePattern } from "../values/rules.ts";
 import { boundedList, dnsLabel, kindName, section, stackName, text } from "./fields.ts";
 

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { parseLabelSelector } from "../../model/object/label-selector.ts";
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import {
   checkIgnoredPath,
   checkManagerPattern,

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { checkDottedPath, checkExpression, checkFieldPath } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { dnsLabel, kindName, plainString, section, text } from "./fields.ts";

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import {
   boundedList,
   dnsLabel,

@@ -1,9 +1,30 @@
 import { z } from "zod";
-import { NOTIFICATION_EVENTS } from "../../report/documents/notification.ts";
 import { checkReceiverUrl } from "../values/network.ts";
 import { checkNamePattern } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { section, text } from "./fields.ts";
+
+export const NOTIFICATION_EVENTS = [
+  "rolled-out",
+  "stalled",
+  "commit-rejected",
+  "drift",
+  "fight",
+  "blocked",
+  "recovered",
+  "suspended",
+  "resumed",
+  "hotfix",
+  "hotfix-ended",
+  "rollback",
+  "revert-proposed",
+  "action",
+  "held",
+  "promotion-proposed",
+  "promoted",
+] as const;
+
+export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
 
 const optionalString = text(STRING_CHECKS.plain).optional();
 

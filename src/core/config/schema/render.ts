@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { type Checked, invalid } from "../values/checked.ts";
-import { checkDuration } from "../values/duration.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
+import { checkDuration } from "../../model/values/duration.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { chartConfig } from "./chart.ts";
 import { dnsLabel, optionalFlag, plainString, section, stringMap, text } from "./fields.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
+import { checkDuration } from "../../model/values/duration.ts";
 import { DEFAULTS } from "../values/defaults.ts";
-import { checkDuration } from "../values/duration.ts";
 import {
   checkForgeApi,
   checkForgeLabel,

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { checkDuration, checkWindowDuration } from "../values/duration.ts";
-import { parseWindowSchedule } from "../values/schedule.ts";
+import { checkDuration } from "../../model/values/duration.ts";
+import { checkWindowDuration, parseWindowSchedule } from "../values/schedule.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { checkTimeZone } from "../values/time-zone.ts";
 import { boundedList, section, text } from "./fields.ts";

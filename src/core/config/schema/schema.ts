@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { REFERENCE_FORMATS } from "../../catalogue/schema/integration.ts";
 import { MODES } from "../../model/base/mode.ts";
-import { type Checked, invalid } from "../values/checked.ts";
-import { checkDuration } from "../values/duration.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
+import { checkDuration } from "../../model/values/duration.ts";
 import { checkBranch } from "../values/git.ts";
 import {
   checkDottedPath,

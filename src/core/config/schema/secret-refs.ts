@@ -1,4 +1,4 @@
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { dnsLabel, section, text } from "./fields.ts";
 
 export const secretRefConfig = section({

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
+import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
 import { DIGEST, OCI_TAG } from "../../manifests/render/published-chart.ts";
-import { type Checked, invalid } from "../values/checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import {
   checkBranch,

@@ -3,6 +3,7 @@ import { matchesGlob } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
+import type { HealthScript } from "../../rollout/health/script.ts";
 import type { ArgoCluster } from "./cluster.ts";
 import type { ArgoObject, LiveArgo } from "./objects.ts";
 
@@ -27,13 +28,6 @@ export interface ArgoContext {
   readonly kindFilter?: KindFilter | undefined;
   /** Set for an Application. They are not in its settings, so that its record does not store them. */
   readonly healthScripts?: readonly HealthScript[] | undefined;
-}
-
-/** A health check of `argocd-cm`. */
-export interface HealthScript {
-  /** `group/Kind`, a core kind, or a glob for them. */
-  readonly pattern: string;
-  readonly lua: string;
 }
 
 /** The cluster that a set's Applications were generated for. */

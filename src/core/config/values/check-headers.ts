@@ -1,4 +1,4 @@
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 
 /** These choose the server behind a proxy, which `external.allow` must decide, or frame the request. */
 const RESERVED_NAME =

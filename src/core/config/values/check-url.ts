@@ -1,5 +1,5 @@
 import type { RemoteHost } from "../../manifests/render/settings.ts";
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { checkHostAndPort } from "./network.ts";
 
 /** Printable ASCII without `#`, `\` and braces follows the host. */

@@ -1,6 +1,6 @@
 import { withoutTrailing } from "../../model/base/text.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { parseSshAddress } from "../git/address.ts";
-import { type Checked, invalid } from "./checked.ts";
 import { checkHostAndPort, isLoopback } from "./network.ts";
 
 type Forge = (typeof FORGES)[number];

@@ -1,7 +1,7 @@
 import { withoutTrailing } from "../../model/base/text.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { parseVersionRange } from "../../model/versions/range.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
-import { type Checked, invalid } from "./checked.ts";
 import { isLoopback } from "./network.ts";
 
 /**

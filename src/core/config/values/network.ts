@@ -1,6 +1,6 @@
 import type { HostCredentials, RemoteHost } from "../../manifests/render/settings.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 
 export interface ListenAddress {
   readonly host: string;

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Expression, ExpressionPath } from "../../catalogue/expression/expression.ts";
 import { parseExpression, parseFieldPath } from "../../catalogue/expression/parser.ts";
 import { findRe2Error, isJavaScriptRegex } from "../../model/base/regex.ts";
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { STRING_CHECKS } from "./text.ts";
 
 /** Fields that every object needs or that only the server writes, so `ignore` may not name them. */

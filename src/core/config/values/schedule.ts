@@ -1,5 +1,6 @@
 import { hashOf } from "../../model/base/text.ts";
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
+import { checkDuration } from "../../model/values/duration.ts";
 
 interface Field {
   readonly name: string;
@@ -161,3 +162,5 @@ function numberOf(text: string, field: Field): number | undefined {
   const value = Number(text);
   return value >= field.min && value <= field.max ? value : undefined;
 }
+
+export const checkWindowDuration = checkDuration("1s", "366d");

@@ -1,10 +1,15 @@
 import { isKindName, parseKind } from "../../model/object/object-id.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 import { parseGate } from "../../rollout/graph/model/edge.ts";
-import { type Checked, invalid } from "./checked.ts";
 import { checkBranch } from "./git.ts";
 import { isLabelKey } from "./labels.ts";
-import type { ListenAddress } from "./network.ts";
-import { checkHostAndPort, checkHostPattern, LOOPBACK_HOSTS, parseListen } from "./network.ts";
+import {
+  checkHostAndPort,
+  checkHostPattern,
+  type ListenAddress,
+  LOOPBACK_HOSTS,
+  parseListen,
+} from "./network.ts";
 
 /** Validators of string settings, by type of value. `plain` accepts any printable string. */
 export const STRING_CHECKS = {

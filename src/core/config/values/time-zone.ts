@@ -1,4 +1,4 @@
-import { type Checked, invalid } from "./checked.ts";
+import { type Checked, invalid } from "../../model/values/checked.ts";
 
 const WEEK_MS = 7 * 86_400_000;
 

@@ -1,9 +1,5 @@
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
 import type { Warning } from "../manifest.ts";
-
-/** The values of `source.conventions`: the tools whose file exclusion rules a stack can follow. */
-export const CONVENTIONS = ["flux", "argocd"] as const;
-
-export type ToolName = (typeof CONVENTIONS)[number];
 
 /** A file that another tool would not apply. */
 export interface Exclusion {

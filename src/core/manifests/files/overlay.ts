@@ -1,4 +1,4 @@
-import type { ToolName } from "./conventions.ts";
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
 
 /** The fields of an image or of a patch's target, as in a kustomization. */
 export type KustomizeFields = Readonly<Record<string, string | undefined>>;

@@ -1,10 +1,10 @@
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
 import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { listDocuments } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
-import type { ToolName } from "./conventions.ts";
 import { findLongRules } from "./ignore-lines.ts";
 import { compileIgnoreLine } from "./ignore-rule.ts";
 import type { StackOverlay } from "./overlay.ts";

@@ -3,15 +3,15 @@ import { base64Of, decodeBase64Bytes } from "../../model/base/encoding.ts";
 import { once } from "../../model/base/memoize.ts";
 import { KnownCredentials } from "../../model/masking/known-credentials.ts";
 import { type Masked, OutputMask } from "../../model/masking/output-mask.ts";
-import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
-import { pointerSegments } from "../../model/object/pointer.ts";
 import {
+  type DriftValues,
   maskSetItem,
   redactStored,
   shownValues,
   withoutDiff,
-} from "../../report/documents/redaction.ts";
-import type { DriftStatus } from "../../report/documents/status-document.ts";
+} from "../../model/masking/redaction.ts";
+import { isJsonList, isJsonObject, type Json } from "../../model/object/json.ts";
+import { pointerSegments } from "../../model/object/pointer.ts";
 import { Fragments } from "./fragments.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
 import type { WithheldQuotes } from "./withheld-quotes.ts";
@@ -136,9 +136,7 @@ export class SecretValues {
    * Masks a pasted secret in a status or report entry. An entry without one is returned as the same
    * object.
    */
-  maskEntry<Entry extends Pick<DriftStatus, "path" | "desired" | "live" | "diff">>(
-    entry: Entry,
-  ): Entry {
+  maskEntry<Entry extends DriftValues>(entry: Entry): Entry {
     const { live, desired } = shownValues(entry);
     if (!this.isPasted(live, desired)) return entry;
     return {

@@ -42,3 +42,12 @@ export function explainProblem({ what, expected }: Problem): string {
 export type Parsed<Value> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly problems: readonly Problem[] };
+
+/**
+ * Formats a validation error so that editors can link to its location:
+ * `shop/web.yaml:12:5: what; expected …`.
+ */
+export function describeValidationError({ where, what, expected, isSuggestion }: Problem): string {
+  const hint = isSuggestion ? `; ${expected}` : `; expected ${expected}`;
+  return `${where === "" ? "" : `${where}: `}${what}${expected === "" ? "" : hint}`;
+}

@@ -1,3 +1,4 @@
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import {
   EMPTY_SET,
   type FieldSet,
@@ -23,7 +24,6 @@ import { idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { CandidateWrite } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
 import { preflightKey, type Snapshot } from "../model/snapshot.ts";
 
 /** The maps, lists and list items that Lockstep has applied, and that the change removes as a whole. */

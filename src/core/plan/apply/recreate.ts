@@ -1,13 +1,13 @@
 import { hasForceMark } from "../../catalogue/protections/force-marks.ts";
 import { findPlatformEntry } from "../../drift/unmanaged/platform-objects.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import { adviseOnError } from "../../model/base/error-advice.ts";
 import { joinSentences } from "../../model/base/sentences.ts";
 import { shellQuote } from "../../model/base/shell-quote.ts";
 import { isJsonEqual, type JsonObject, objectAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import { adviseOnError } from "../../report/messages/errors.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";

@@ -6,6 +6,7 @@ import {
   findRemovedPaths,
   isInDroppedSection,
 } from "../../drift/ownership/dropped-paths.ts";
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import {
   differenceSets,
   EMPTY_SET,
@@ -39,7 +40,6 @@ import { markedReleaseOf } from "../desired/helm-marks.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { DriftDecision } from "../drift/detection.ts";
 import { withoutAllowedPaths } from "../drift/revert.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
 import type { WriteStep } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findBlockingDefaults, findBlockingLeftovers } from "./blocking-fields.ts";

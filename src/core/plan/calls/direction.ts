@@ -3,7 +3,7 @@ import { type Json, type JsonObject, objectAt, valueAt } from "../../model/objec
 import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import type { PodChange } from "../../report/documents/pod-change.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { changesImages, isReturning } from "../images/change.ts";

@@ -1,4 +1,4 @@
-import type { PodChange } from "../../report/documents/pod-change.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
 
 /** Whether the caller's change waits for the callee's. */
 export function waitsForCallee(caller: PodChange, callee: PodChange): boolean {

@@ -1,10 +1,10 @@
 import { isJsonEqual } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import type { PodChange } from "../../report/documents/pod-change.ts";
 import { listOpenAddresses } from "../../rollout/graph/calls/open-addresses.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { entryOf } from "../../rollout/versions/image-history.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
 import { isLiveRolledOut } from "../context/endpoints.ts";
 import { findNeighbours, mayTakePart } from "../context/neighbours.ts";
 import type { PlanContext } from "../context/plan-context.ts";

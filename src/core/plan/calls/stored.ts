@@ -2,7 +2,7 @@ import { z } from "zod";
 import { takeFitting } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseStrictJson } from "../../model/object/json.ts";
-import { type PodChange, podChangeSchema } from "../../report/documents/pod-change.ts";
+import { type PodChange, podChangeSchema } from "../../state/status/pod-change.ts";
 
 /** The size limit, for about 600 workloads. After a restart of the agent, no caller waits for the others. */
 const TEXT_BYTES_MAX = 200_000;

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
@@ -20,7 +21,7 @@ import { type GraphInput, indexManifests } from "../../rollout/graph/input.ts";
 import { type Edge, edgeKey } from "../../rollout/graph/model/edge.ts";
 import { type GraphObject, graphObjectOf } from "../../rollout/graph/model/object-set.ts";
 import { isFoundByLabels, isPodSetupEdge } from "../../rollout/graph/structure/edges.ts";
-import { findFieldOwners, PART_OF_LABEL_PATH } from "../inventory/membership.ts";
+import { PART_OF_LABEL_PATH } from "../../state/inventory/membership.ts";
 import { belongsToStack, findLive } from "../model/snapshot.ts";
 import type { PlanContext } from "./plan-context.ts";
 

@@ -6,17 +6,12 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../model/object/object-id.ts";
+import { type DesiredState } from "../../revisions/desired-state.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
 import { type ExternalTarget, externalKey } from "../../rollout/versions/external.ts";
 import { type ObjectState } from "../desired/object-state.ts";
 import { type ObjectPlan, type Query } from "../model/plan.ts";
-import {
-  type DesiredState,
-  type EarlierManifest,
-  findLive,
-  manifestAtKey,
-  type Snapshot,
-} from "../model/snapshot.ts";
+import { type EarlierManifest, findLive, manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 
 /**
  * What a decision can look up. Objects are decided in tier order, and each sees the decisions

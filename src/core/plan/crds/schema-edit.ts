@@ -1,10 +1,10 @@
 import { attributeValue } from "../../drift/attribution.ts";
 import type { Drift } from "../../drift/drift.ts";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { type JsonObject, valueAt } from "../../model/object/json.ts";
-import { findFieldOwners } from "../inventory/membership.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
 /** That list is atomic, so any client that changes a schema becomes its owner. */

@@ -1,4 +1,5 @@
 import type { Drift } from "../../drift/drift.ts";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
@@ -7,7 +8,6 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, isTerminating, uidOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { findFieldOwners } from "../inventory/membership.ts";
 import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import type { OwnedObject, TakeOver } from "../policy/owner.ts";
 import type { Sharing } from "../policy/shared-namespace.ts";

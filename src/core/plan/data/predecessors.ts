@@ -1,9 +1,9 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CLAIM, claimKey } from "../../model/object/claims.ts";
 import { type ObjectId, objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import type { DataRecord, DataUse } from "../../state/records/stored-data.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import type { DataRecord, DataUse } from "../inventory/stored-data.ts";
 import { findStackWithKey } from "../model/snapshot.ts";
 import { hasClaim } from "../policy/claimed-data.ts";
 import { holdsData } from "../policy/data-loss.ts";

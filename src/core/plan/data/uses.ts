@@ -7,8 +7,12 @@ import { idOf, isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import {
+  type DataRecord,
+  type DataUse,
+  renderDataRecord,
+} from "../../state/records/stored-data.ts";
 import type { PlanContext } from "../context/plan-context.ts";
-import { type DataRecord, type DataUse, renderDataRecord } from "../inventory/stored-data.ts";
 import type { Plan } from "../model/plan.ts";
 import { findLive, keysOf, type Snapshot } from "../model/snapshot.ts";
 import { hasClaim } from "../policy/claimed-data.ts";

@@ -1,5 +1,4 @@
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { GateOverride } from "../../rollout/gates/result.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
 import { type PlanContext, requestQueries, withoutQueries } from "../context/plan-context.ts";
@@ -11,6 +10,7 @@ import { findVersionChange } from "../gates/version-change.ts";
 import type { VersionChange } from "../model/announcement.ts";
 import { originText } from "../model/mode.ts";
 import { earliest } from "../model/plan.ts";
+import { explainSkip } from "../model/skip.ts";
 import { FRESH_READ_RULES, GATE_RULES } from "../rules/apply/order.ts";
 import { checkStackDependencies } from "../rules/apply/stack-dependencies.ts";
 import { runRules } from "../rules/rule.ts";

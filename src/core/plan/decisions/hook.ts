@@ -1,10 +1,10 @@
 import { type Hook, phaseNameOf } from "../../manifests/hook-annotations.ts";
-import { TEST_FAILED } from "../../manifests/hooks/state.ts";
-import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { joinSentences } from "../../model/base/sentences.ts";
 import { textAt } from "../../model/object/json.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { findUnreadyPod } from "../../rollout/health/stall-cause.ts";
+import { TEST_FAILED } from "../../rollout/hooks/state.ts";
+import { isActiveHook } from "../../rollout/hooks/task.ts";
 import { describeExit } from "../../rollout/pods/containers.ts";
 import type { StallCause } from "../../rollout/verdict.ts";
 import { planStep } from "../apply/step.ts";

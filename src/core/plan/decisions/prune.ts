@@ -1,11 +1,11 @@
 import { isDeletionIgnored } from "../../catalogue/delivery/operators.ts";
 import { isHookTask } from "../../manifests/hook-annotations.ts";
-import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { once } from "../../model/base/memoize.ts";
 import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import { isActiveHook } from "../../rollout/hooks/task.ts";
 import { because, type Message } from "../../rollout/messages/message.ts";
 import { findFreshQueries } from "../context/endpoints.ts";
 import { type PlanContext, requestQueries } from "../context/plan-context.ts";

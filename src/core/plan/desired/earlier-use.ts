@@ -14,15 +14,10 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../model/object/object-id.ts";
+import { type DesiredState } from "../../revisions/desired-state.ts";
 import { findPodReferences, findPodSpecs } from "../../rollout/references/pod-references.ts";
 import type { Query } from "../model/plan.ts";
-import {
-  type DesiredState,
-  findLive,
-  keysOf,
-  manifestAtKey,
-  type Snapshot,
-} from "../model/snapshot.ts";
+import { findLive, keysOf, manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { holdsData } from "../policy/data-loss.ts";
 import { isCreatable } from "./installation.ts";
 

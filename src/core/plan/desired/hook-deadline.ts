@@ -1,8 +1,8 @@
 import { isTestOnly } from "../../manifests/hook-annotations.ts";
-import { findDeadlineMs, taskStatusOf } from "../../manifests/hooks/task.ts";
 import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { findDeadlineMs, taskStatusOf } from "../../rollout/hooks/task.ts";
 import { listContainers } from "../../rollout/pods/containers.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 

@@ -1,7 +1,7 @@
 // What follows a failure: retries of an install, and `SyncFail` hooks.
 
-import { type HookState, hasFailed, type Run } from "../../manifests/hooks/state.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
+import { type HookState, hasFailed, type Run } from "../../rollout/hooks/state.ts";
 import type { Snapshot, WriteError } from "../model/snapshot.ts";
 import type { ObjectState } from "./object-state.ts";
 

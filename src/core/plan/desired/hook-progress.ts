@@ -1,4 +1,4 @@
-import { type Run } from "../../manifests/hooks/state.ts";
+import { type Run } from "../../rollout/hooks/state.ts";
 import { type Verdict } from "../../rollout/verdict.ts";
 
 /** The progress of a hook in the current rollout. */

@@ -1,15 +1,8 @@
 import { type Hook, isSideHook } from "../../manifests/hook-annotations.ts";
-import { findHookEdges } from "../../manifests/hooks/order.ts";
 import { isDisposableKind } from "../../manifests/hooks/retention.ts";
-import {
-  type HookState,
-  parseHookState,
-  type Run,
-  serializeHookState,
-} from "../../manifests/hooks/state.ts";
-import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../manifests/hooks/task.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { findHookEdges } from "../../rollout/graph/hooks/order.ts";
 import {
   type Edge,
   edgeKey,
@@ -18,6 +11,13 @@ import {
   mergeEdges,
 } from "../../rollout/graph/model/edge.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
+import {
+  type HookState,
+  parseHookState,
+  type Run,
+  serializeHookState,
+} from "../../rollout/hooks/state.ts";
+import { belongsToRun, buildRunTask, shortTtlMsOf } from "../../rollout/hooks/task.ts";
 import { failed, reservationOf, waiting } from "../../rollout/verdict.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { checkStorageEviction } from "./hook-eviction.ts";

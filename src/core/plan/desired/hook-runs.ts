@@ -6,19 +6,14 @@ import {
   isSideHook,
   phaseNameOf,
 } from "../../manifests/hook-annotations.ts";
-import {
-  type HookState,
-  hasFailed,
-  parseHookState,
-  type Run,
-} from "../../manifests/hooks/state.ts";
-import { belongsToRun, taskStatusOf } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
 import { findFailedContainer } from "../../rollout/health/stall-cause.ts";
+import { type HookState, hasFailed, parseHookState, type Run } from "../../rollout/hooks/state.ts";
+import { belongsToRun, taskStatusOf } from "../../rollout/hooks/task.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isHeldAfterUpgrade } from "../policy/upgrade.ts";

@@ -1,9 +1,9 @@
 // How the run of a Helm test differs from that of another hook.
 
-import { type HookState, hasFailed, type Run } from "../../manifests/hooks/state.ts";
-import { belongsToRun } from "../../manifests/hooks/task.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { createdAt, isTerminating } from "../../model/object/live-object.ts";
+import { type HookState, hasFailed, type Run } from "../../rollout/hooks/state.ts";
+import { belongsToRun } from "../../rollout/hooks/task.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { ObjectState } from "./object-state.ts";

@@ -1,5 +1,4 @@
 import { TASK_KINDS } from "../../manifests/hook-annotations.ts";
-import { type HookState, parseHookState } from "../../manifests/hooks/state.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { claimRef, listGeneratedClaims } from "../../model/object/claims.ts";
 import { textAt } from "../../model/object/json.ts";
@@ -11,6 +10,7 @@ import {
   objectKey,
   parseObjectId,
 } from "../../model/object/object-id.ts";
+import { type HookState, parseHookState } from "../../rollout/hooks/state.ts";
 import { modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";

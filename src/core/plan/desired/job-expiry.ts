@@ -1,7 +1,7 @@
-import { TTL_ANNOTATION } from "../../manifests/hooks/task.ts";
 import { parseTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
+import { TTL_ANNOTATION } from "../../rollout/hooks/task.ts";
 import { conditionOf, conditionStatus } from "../../rollout/status-fields.ts";
 import { isPlainJob } from "./job-result.ts";
 import type { ObjectState } from "./object-state.ts";

@@ -1,7 +1,7 @@
-import { TTL_ANNOTATION, withLongTtl } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
+import { TTL_ANNOTATION, withLongTtl } from "../../rollout/hooks/task.ts";
 import type { DesiredObject } from "./desired-object.ts";
 import { isPlainJob } from "./job-result.ts";
 

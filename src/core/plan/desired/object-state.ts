@@ -1,4 +1,5 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
+import { isOwnPath } from "../../drift/ownership/field-owners.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { readDataWriters } from "../../drift/ownership/rules/controller-fields.ts";
@@ -29,8 +30,8 @@ import {
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import type { LostSource } from "../../rollout/restart/warnings.ts";
+import { isMember } from "../../state/inventory/membership.ts";
 import { findSharedCrd } from "../crds/sharing.ts";
-import { isMember, isOwnPath } from "../inventory/membership.ts";
 import { type ChosenMode, LEFT_DELETED, modeOf } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";

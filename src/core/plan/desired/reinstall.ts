@@ -1,5 +1,5 @@
-import { parseHookState } from "../../manifests/hooks/state.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { parseHookState } from "../../rollout/hooks/state.ts";
 import { LEFT_DELETED } from "../model/mode.ts";
 import { NO_HISTORY, type Snapshot } from "../model/snapshot.ts";
 import {

@@ -3,12 +3,12 @@
 // would apply them without gates. So once the stack's path has changed, each apply adds an
 // annotation with the path. An object without it came from the stack's first path.
 
+import { isOwnPath } from "../../drift/ownership/field-owners.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { isOwnPath } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { type DesiredObject, withMetadata } from "./desired-object.ts";
 

@@ -14,7 +14,8 @@ import type { Manifest, Warning } from "../../manifests/manifest.ts";
 import { canonicalText, type JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import type { DesiredState, Snapshot, StackRules } from "../model/snapshot.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
+import type { Snapshot, StackRules } from "../model/snapshot.ts";
 import {
   buildDesiredObject,
   type DesiredInputs,

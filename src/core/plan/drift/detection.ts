@@ -5,6 +5,7 @@ import type { Drift } from "../../drift/drift.ts";
 import { findDrift } from "../../drift/finding.ts";
 import { findLeftInPlace, type LeftChange, mayBeDefaultCount } from "../../drift/left-in-place.ts";
 import { serializeOwnedValues } from "../../drift/owned-values.ts";
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import {
   EMPTY_SET,
   type FieldSet,
@@ -24,6 +25,7 @@ import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
+import type { Verification } from "../../state/records/receipts.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
@@ -33,8 +35,6 @@ import {
   withoutAllocatedAddresses,
   withPreconditions,
 } from "../desired/request-body.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
-import type { Verification } from "../inventory/receipts.ts";
 import type { Query } from "../model/plan.ts";
 import type { DryRunResult, ObjectHistory, Snapshot, WriteError } from "../model/snapshot.ts";
 

@@ -12,7 +12,7 @@ import { affectsSecurity } from "../../drift/fights/security-fields.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { attributeFromWatch } from "../../drift/watched-edits.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath } from "../../state/status/drift-entries.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { isInRevertScope } from "../policy/revert-request.ts";

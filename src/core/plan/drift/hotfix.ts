@@ -6,7 +6,7 @@ import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { isLastAppliedAnnotationPath, isSetByAgent } from "../../report/documents/drift-entries.ts";
+import { isLastAppliedAnnotationPath, isSetByAgent } from "../../state/status/drift-entries.ts";
 import type { CandidateWrite } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { AnnotatedRequest } from "../model/hotfix.ts";

@@ -1,10 +1,10 @@
 import { dequal } from "dequal";
 import { isScaledToZero } from "../../drift/drift.ts";
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROLLER_ANNOTATIONS } from "../../manifests/parsing/normalization.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import type { DriftDecision } from "./detection.ts";
 

@@ -12,11 +12,11 @@ import {
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import { findUnmanaged, type UnmanagedPath } from "../../drift/unmanaged/unmanaged-path.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
-import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { withoutPaths } from "../desired/request-body.ts";
 import { NO_SELF_HEAL } from "../model/mode.ts";
+import { explainSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { isInRevertScope, type RevertScope } from "../policy/revert-request.ts";
 import { type DriftDecision, needsRevert } from "./detection.ts";

@@ -1,7 +1,6 @@
 import { mapValues } from "../../model/base/collections.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { explainDeadlock, type PermanentWait } from "../../report/messages/blockers.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
 import { findCycles } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
@@ -9,9 +8,9 @@ import { isLiveRolledOut } from "../context/endpoints.ts";
 import { findLockstepEdgesTo } from "../context/live-edges.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
-import { isBlocked, isTolerated } from "../model/plan.ts";
+import { isBlocked, isTolerated, type ObjectPlan, type OrphanPlan } from "../model/plan.ts";
 import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";
+import { explainDeadlock, type PermanentWait } from "./deadlock-advice.ts";
 import { findInvalidVersionHolds } from "./invalid-versions.ts";
 
 /** For each deadlocked object, a message that describes the cycle and how to break it. */

@@ -1,5 +1,6 @@
 import { idOf } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
 import type { EdgeEndpoint } from "../../rollout/edge-endpoint.ts";
 import { mayLowerMaxVersion, mayLowerMinVersion } from "../../rollout/gates/dependent-skew.ts";
 import { evaluateGate } from "../../rollout/gates/gate.ts";
@@ -17,7 +18,6 @@ import type { ObjectState } from "../desired/object-state.ts";
 import { withoutReadinessWaits } from "../hooks/readiness.ts";
 import { isReturning } from "../images/change.ts";
 import { earliest, type ObjectPlan, type Query } from "../model/plan.ts";
-import type { DesiredState } from "../model/snapshot.ts";
 import { withoutRepairBlockingEdges } from "../webhooks/repair.ts";
 import { type ExternalLookup, findExternal } from "./external.ts";
 import { withProducerWaits } from "./produced-secrets.ts";

@@ -1,8 +1,8 @@
 import { type Hook, isTestOnly } from "../../manifests/hook-annotations.ts";
-import { taskStatusOf } from "../../manifests/hooks/task.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, refOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../model/object/object-id.ts";
+import { taskStatusOf } from "../../rollout/hooks/task.ts";
 import { because } from "../../rollout/messages/message.ts";
 import { listContainers, START_ERRORS } from "../../rollout/pods/containers.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";

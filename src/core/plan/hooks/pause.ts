@@ -1,13 +1,13 @@
+import { parseTime } from "../../model/base/time.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import {
   type HookState,
   parseHookState,
   type RecordedPause,
   serializeHookState,
-} from "../../manifests/hooks/state.ts";
-import { belongsToRun, taskStatusOf } from "../../manifests/hooks/task.ts";
-import { parseTime } from "../../model/base/time.ts";
-import { type JsonObject, textAt } from "../../model/object/json.ts";
-import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+} from "../../rollout/hooks/state.ts";
+import { belongsToRun, taskStatusOf } from "../../rollout/hooks/task.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { earliest, type ObjectPlan } from "../model/plan.ts";

@@ -1,6 +1,6 @@
 import { formatTime } from "../../model/base/time.ts";
-import type { StackStatus } from "../../report/documents/status-document.ts";
-import { withVerdict } from "../../report/verdict/assessment.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { withVerdict } from "../../state/verdict/assessment.ts";
 import { HOTFIX_MS_MAX } from "../policy/hotfix-request.ts";
 import type { HotfixRecord } from "./records.ts";
 

@@ -3,7 +3,7 @@ import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
 import { parseJson } from "../../model/object/json.ts";
-import { hotfixRecordSchema, storedHotfixesSchema } from "../inventory/stored-hotfixes.ts";
+import { hotfixRecordSchema, storedHotfixesSchema } from "../../state/records/stored-hotfixes.ts";
 import type { AnnotatedRequest, HotfixRequest } from "../model/hotfix.ts";
 import { HOTFIX_MS_MAX, isNewRequest } from "../policy/hotfix-request.ts";
 

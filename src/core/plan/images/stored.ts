@@ -4,8 +4,8 @@ import { takeFitting } from "../../model/base/encoding.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseStrictJson } from "../../model/object/json.ts";
 import { entryOf, type ImageHistory } from "../../rollout/versions/image-history.ts";
-import { parseRollouts } from "../inventory/rollout-history.ts";
-import type { StoredState } from "../inventory/state-config-map.ts";
+import type { StoredState } from "../../state/objects/state-config-map.ts";
+import { parseRollouts } from "../../state/records/rollout-history.ts";
 
 /** The size limit. The objects that changed last are kept: 200 with full histories, or 900 with short ones. */
 const TEXT_BYTES_MAX = 90_000;

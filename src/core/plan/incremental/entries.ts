@@ -4,10 +4,11 @@ import { Index, setMembership } from "../../model/base/collections.ts";
 import { findDifferingIndexes } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { type DesiredState } from "../../revisions/desired-state.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
-import { type DesiredState, manifestAtKey, type Snapshot } from "../model/snapshot.ts";
+import { manifestAtKey, type Snapshot } from "../model/snapshot.ts";
 import { subjectOf } from "./reads.ts";
 
 /** What the planner keeps between plans about one object in Git. */

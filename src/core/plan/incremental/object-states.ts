@@ -5,6 +5,7 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { haveSameItems, memoizeScan } from "../../model/base/memoize.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { withDowngradeWarning } from "../desired/downgrade.ts";
 import { describeHookRollout, findGatedEdges } from "../desired/hook-rollout.ts";
@@ -14,7 +15,7 @@ import { findReinstall, type Reinstall, withReinstall } from "../desired/reinsta
 import { withoutRollbackChange } from "../desired/rollback.ts";
 import { findUnmanagedPathInputs } from "../desired/unmanaged-paths.ts";
 import type { Query } from "../model/plan.ts";
-import type { DesiredState, Snapshot } from "../model/snapshot.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import { type Entries, type Entry, findDifferentKeys } from "./entries.ts";
 import { type Input, Readers } from "./reads.ts";
 import { ALL_EDGES, BEFORE_ALL, type TrackedContext } from "./tracked-context.ts";

@@ -1,8 +1,9 @@
 import { dequal } from "dequal";
 import type { ObjectKey } from "../../model/object/object-id.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { Plan, Query } from "../model/plan.ts";
-import type { DesiredState, Snapshot } from "../model/snapshot.ts";
+import type { Snapshot } from "../model/snapshot.ts";
 import { DecisionTable } from "./decisions.ts";
 import { Entries, type Entry } from "./entries.ts";
 import { StateTable } from "./object-states.ts";

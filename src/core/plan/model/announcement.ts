@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { parseJson } from "../../model/object/json.ts";
-import type { ReadonlyOutput } from "../../report/documents/schema-types.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
 
 const announcementSchema = z.object({
   /** The key of the object that is about to be written. */

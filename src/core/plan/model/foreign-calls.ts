@@ -1,7 +1,7 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import type { PodChange } from "../../report/documents/pod-change.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import type { Blocker } from "../../rollout/verdict.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
 
 /** What inferred edges need to know about the other stacks of this process. It stays valid for one pass. */
 export interface ForeignCalls {

@@ -8,25 +8,21 @@ import type { Warning } from "../../manifests/manifest.ts";
 import type { Mode } from "../../model/base/mode.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectKey, ObjectRef } from "../../model/object/object-id.ts";
-import type {
-  CrashStatus,
-  DisruptionStatus,
-  OutageStatus,
-  StandstillStatus,
-} from "../../report/documents/judgement.ts";
+import type { CrashStatus, DisruptionStatus, OutageStatus } from "../../rollout/crashes/status.ts";
+import type { Message } from "../../rollout/messages/message.ts";
+import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
+import type { LostSource } from "../../rollout/restart/warnings.ts";
+import type { Blocker, StallCause } from "../../rollout/verdict.ts";
+import type { ExternalTarget } from "../../rollout/versions/external.ts";
+import type { DataRecord } from "../../state/records/stored-data.ts";
+import type { StandstillStatus } from "../../state/status/judgement.ts";
 import type {
   ConditionStatus,
   ObjectAction,
   OrphanStatus,
   Phase,
   PlannedWrite,
-} from "../../report/documents/status-document.ts";
-import type { Message } from "../../rollout/messages/message.ts";
-import type { WarningEvent } from "../../rollout/owned/warning-event.ts";
-import type { LostSource } from "../../rollout/restart/warnings.ts";
-import type { Blocker, StallCause } from "../../rollout/verdict.ts";
-import type { ExternalTarget } from "../../rollout/versions/external.ts";
-import type { DataRecord } from "../inventory/stored-data.ts";
+} from "../../state/status/status-document.ts";
 import type { VersionChange } from "./announcement.ts";
 import type { AnnotatedRequest } from "./hotfix.ts";
 import type { ChosenMode } from "./mode.ts";

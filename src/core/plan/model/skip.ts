@@ -2,16 +2,18 @@ import {
   describeMark,
   explainUnsupported,
   type ProtectionMark,
+  protectionsWithKey,
 } from "../../catalogue/protections/matching.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { findLiveProtections } from "../../drift/unmanaged/live-protections.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
-import { parseTime } from "../../model/base/time.ts";
+import { parseTime, timeText } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
-import { findFieldOwners } from "../inventory/membership.ts";
+import type { SkipStatus } from "../../state/status/status-document.ts";
 
 /** A label or annotation on a live object that stops all writes to it. */
 export interface Skip {
@@ -123,4 +125,16 @@ function findAuthor(
 ): Pick<Skip, "by" | "at"> {
   const { manager, at } = attributeToOwners(findFieldOwners(live, metadataPath(field, key)));
   return { by: maskCredentials(manager), at };
+}
+
+/**
+ * Describes a skip: `no changes are applied until 2030-01-31 18:00 UTC (label …, set by
+ * kubectl-label)`. An invalid `until` is left out, because it does not end the skip.
+ */
+export function explainSkip(skip: Pick<SkipStatus, "label" | "by" | "until">): string {
+  const { label, by, until } = skip;
+  const who = by === "" ? "" : `, set by ${by}`;
+  const end = parseTime(until) === undefined ? "" : ` until ${timeText(until)}`;
+  const skipKind = protectionsWithKey(label).length === 0 ? "label" : "protection";
+  return `no changes are applied${end} (${skipKind} ${label}${who})`;
 }

@@ -17,12 +17,12 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
-import type { OutageStatus } from "../../report/documents/judgement.ts";
-import type { PodChange } from "../../report/documents/pod-change.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
+import type { OutageStatus } from "../../rollout/crashes/status.ts";
 import type { CrashLog } from "../../rollout/crashes/streak.ts";
 import type { Association } from "../../rollout/graph/associations/association-index.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
-import type { Edge, Graph } from "../../rollout/graph/model/edge.ts";
+import type { Edge } from "../../rollout/graph/model/edge.ts";
 import type { HealthRule, HealthRules } from "../../rollout/health-rule.ts";
 import type { Message } from "../../rollout/messages/message.ts";
 import type { AwaitedReaction } from "../../rollout/owned/operator-reaction.ts";
@@ -37,9 +37,10 @@ import type { Blocker, Verdict } from "../../rollout/verdict.ts";
 import type { ExternalStatus } from "../../rollout/versions/external.ts";
 import type { ImageHistory } from "../../rollout/versions/image-history.ts";
 import type { Version } from "../../rollout/versions/version.ts";
-import type { ReceiptCheck, Verification } from "../inventory/receipts.ts";
-import type { DataRecord } from "../inventory/stored-data.ts";
-import type { UndoneObjects } from "../inventory/undone-objects.ts";
+import type { ReceiptCheck, Verification } from "../../state/records/receipts.ts";
+import type { DataRecord } from "../../state/records/stored-data.ts";
+import type { UndoneObjects } from "../../state/rollback/undone-objects.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
 import type { OtherAnnouncements } from "./announcement.ts";
 import type { FamilyPrunes, PendingDeleteHooks } from "./family.ts";
 import type { ForeignCalls } from "./foreign-calls.ts";
@@ -231,22 +232,6 @@ export interface OtherStack {
 export interface StackCheck {
   readonly atMs: number;
   readonly isFromThisPass: boolean;
-}
-
-/** The desired state of a stack at one commit. */
-export interface DesiredState {
-  readonly revision: string;
-  /** Sorted by object key; ids unique. */
-  readonly manifests: readonly Manifest[];
-  readonly graph: Graph;
-  /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
-  readonly skipped?: ReadonlySet<ObjectKey>;
-  /** Whether the stack's path declares a child stack, and so does not count as empty. */
-  readonly hasChildren?: boolean;
-  /** The files in Git that may have manifests, and that an ignore rule or a convention leaves out. */
-  readonly ignoredFiles?: readonly string[] | undefined;
-  /** The hooks that run when the child is removed. Until then they are only stored. */
-  readonly deleteHooks?: readonly Manifest[];
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ToolName } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 
 /**

@@ -1,9 +1,9 @@
 import type { StackConfig } from "../../config/agent-config.ts";
+import { descendsFrom, type StackSet } from "../../config/stack-set.ts";
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { LeavingAccount } from "../model/snapshot.ts";
-import { descendsFrom, type StackSet } from "../stacks/stack-set.ts";
 
 /** The accounts that removed children impersonate, as the stack `self` sees them. */
 export function listLeavingAccounts(

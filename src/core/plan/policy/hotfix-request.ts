@@ -1,5 +1,5 @@
-import { parseDuration } from "../../config/values/duration.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
@@ -8,7 +8,7 @@ import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
-import { findFieldOwners } from "../inventory/membership.ts";
+import { parseDuration } from "../../model/values/duration.ts";
 import type { AnnotatedRequest, HotfixRequest, HotfixView } from "../model/hotfix.ts";
 
 /** The longest time from the start of a hot-fix to its expiry. */

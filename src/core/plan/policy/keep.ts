@@ -16,10 +16,9 @@ import {
   type ObjectKey,
   objectKey,
 } from "../../model/object/object-id.ts";
-import { explainSkip } from "../../report/messages/outcomes.ts";
 import { namespaceId } from "../../rollout/graph/model/object-set.ts";
 import type { KeepReason } from "../model/plan.ts";
-import { findSkip } from "../model/skip.ts";
+import { explainSkip, findSkip } from "../model/skip.ts";
 import { findLive, findStackWithKey, keysOf, type Snapshot } from "../model/snapshot.ts";
 import { isNeededBy } from "./account-rights.ts";
 import { hasClaim } from "./claimed-data.ts";

@@ -1,14 +1,14 @@
+import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
-import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
 import {
   type EarlierManifest,
   findStackWithKey,

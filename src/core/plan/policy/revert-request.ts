@@ -1,5 +1,6 @@
 import type { FoundDrift } from "../../drift/analysis.ts";
 import { attributeToOwners } from "../../drift/attribution.ts";
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { isReleaseMarker } from "../../drift/ownership/release.ts";
@@ -7,7 +8,6 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials, maskedExcerpt } from "../../model/base/masking.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { findFieldOwners } from "../inventory/membership.ts";
 import type { ChosenMode } from "../model/mode.ts";
 import type { ObjectHistory, StackRules } from "../model/snapshot.ts";
 

@@ -1,8 +1,8 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
-import { findLastWrite } from "../inventory/last-write.ts";
-import { parseRollouts } from "../inventory/rollout-history.ts";
-import type { StoredState } from "../inventory/state-config-map.ts";
-import { readStatus } from "../inventory/stored-status.ts";
+import { findLastWrite } from "../../state/inventory/last-write.ts";
+import type { StoredState } from "../../state/objects/state-config-map.ts";
+import { parseRollouts } from "../../state/records/rollout-history.ts";
+import { readStatus } from "../../state/records/stored-status.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 
 /** A write that is dated further ahead shows that the API server's clock cannot be compared with ours. */

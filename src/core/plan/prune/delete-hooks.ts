@@ -6,7 +6,7 @@ import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { compareUtf16 } from "../../model/base/text.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
-import { PRUNE_TRAILER } from "../inventory/state-config-map.ts";
+import { PRUNE_TRAILER } from "../../state/objects/state-config-map.ts";
 import type { PendingDeleteHooks, RemovalStage } from "../model/family.ts";
 import type { ObjectPlan, Plan } from "../model/plan.ts";
 import { findStackWithKey, type Snapshot } from "../model/snapshot.ts";

@@ -1,4 +1,3 @@
-import { isFinishedTask } from "../../manifests/hooks/task.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { hasOperatorFinalizer } from "../../model/object/finalizers.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
@@ -20,6 +19,7 @@ import { edgeKey } from "../../rollout/graph/model/edge.ts";
 import type { ObjectProblem } from "../../rollout/graph/model/findings.ts";
 import { type GraphObject, indexObjects } from "../../rollout/graph/model/object-set.ts";
 import { isFoundByLabels } from "../../rollout/graph/structure/edges.ts";
+import { isFinishedTask } from "../../rollout/hooks/task.ts";
 import { isOrderOnly, WAVE_KEY, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { KeepReason } from "../model/plan.ts";

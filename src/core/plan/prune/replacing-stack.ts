@@ -3,10 +3,10 @@ import { type JsonObject, listAt, valueAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
-import { withoutReady } from "../../report/documents/status-predicates.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { withoutReady } from "../../state/status/status-predicates.ts";
 import { needsPodResourceOf } from "./contention.ts";
 import { imagesKey } from "./moved-workloads.ts";
 

@@ -1,9 +1,9 @@
 import { mayHoldPassword } from "../../catalogue/security/secret-producers.ts";
 import { retentionOf } from "../../manifests/hooks/retention.ts";
-import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import { isActiveHook } from "../../rollout/hooks/task.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { findActiveTask } from "../hooks/cleanup.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";

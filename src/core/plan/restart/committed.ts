@@ -1,3 +1,4 @@
+import { isOwnPath } from "../../drift/ownership/field-owners.ts";
 import { fieldPath, metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -6,7 +7,6 @@ import { objectKey } from "../../model/object/object-id.ts";
 import type { Content } from "../../rollout/restart/content.ts";
 import { listEntries } from "../../rollout/restart/keys.ts";
 import type { PlanContext } from "../context/plan-context.ts";
-import { isOwnPath } from "../inventory/membership.ts";
 
 const STACK_LABEL_PATH = metadataPath("labels", CONTROL_KEYS.stack);
 

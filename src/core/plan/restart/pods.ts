@@ -1,3 +1,4 @@
+import { isOwnPath } from "../../drift/ownership/field-owners.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import { type JsonObject, numberAt } from "../../model/object/json.ts";
@@ -17,7 +18,6 @@ import { type ContentDigester, configSourceId } from "../../rollout/restart/sour
 import { isLiveRolledOut } from "../context/endpoints.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { isOwnPath } from "../inventory/membership.ts";
 
 /**
  * Adds to a source what the workload's pods have read from it. While the source or the pods cannot

@@ -4,14 +4,13 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
 import { shortCommit } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
+import { redactPath } from "../../model/masking/redaction.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { isLastAppliedAnnotationPath } from "../../report/documents/drift-entries.ts";
-import { redactPath } from "../../report/documents/redaction.ts";
-import { explainSkip } from "../../report/messages/outcomes.ts";
 import type { VersionStatus } from "../../rollout/versions/running.ts";
+import { isLastAppliedAnnotationPath } from "../../state/status/drift-entries.ts";
 import type { PlanContext } from "../context/plan-context.ts";
 import { hasChange } from "../desired/hook-runs.ts";
 import { isDesiredApplied } from "../desired/live-match.ts";
@@ -24,6 +23,7 @@ import {
   revertScopeOf,
 } from "../drift/revert.ts";
 import { type Condition, isBookkeeping } from "../model/plan.ts";
+import { explainSkip } from "../model/skip.ts";
 import { CONFLICTS_MAX, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findHotfixRequest } from "../policy/hotfix-request.ts";
 import { findPruneAnnotationError } from "../policy/keep.ts";

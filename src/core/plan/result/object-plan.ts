@@ -5,7 +5,6 @@ import { replacesSecretReference } from "../../drift/secret-references.ts";
 import { fileAndLine, type Manifest } from "../../manifests/manifest.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, uidOf } from "../../model/object/live-object.ts";
-import type { ObjectAction } from "../../report/documents/status-document.ts";
 import { findRecovery } from "../../rollout/crashes/recovery.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import {
@@ -13,6 +12,7 @@ import {
   readVersions,
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
+import type { ObjectAction } from "../../state/status/status-document.ts";
 import { resolveEndpoint } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobExpiryMs } from "../desired/job-expiry.ts";

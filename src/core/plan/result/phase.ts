@@ -2,7 +2,6 @@ import { IGNORE_HEALTH_KEY } from "../../catalogue/protections/health-mark.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import type { Phase } from "../../report/documents/status-document.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
 import { isPausedByPartition } from "../../rollout/health/workloads.ts";
@@ -10,6 +9,7 @@ import { awaitReaction, continueAwaitingReaction } from "../../rollout/owned/ope
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
 import { isUnproven, reservationOf, type StallCause } from "../../rollout/verdict.ts";
+import type { Phase } from "../../state/status/status-document.ts";
 import { assessLiveRollout, findInputChange, isHealthIgnored } from "../context/endpoints.ts";
 import { type PlanContext } from "../context/plan-context.ts";
 import { isSyncedExternally } from "../desired/live-match.ts";

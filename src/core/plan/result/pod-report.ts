@@ -1,5 +1,5 @@
-import type { Phase } from "../../report/documents/status-document.ts";
 import { listDisruptions, summarizeDisruptions } from "../../rollout/crashes/disruptions.ts";
+import type { Phase } from "../../state/status/status-document.ts";
 import { observeCrashes } from "../context/crashes.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { earliest, type ObjectPlan } from "../model/plan.ts";

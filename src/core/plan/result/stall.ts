@@ -1,3 +1,4 @@
+import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -13,7 +14,6 @@ import type { StallCause, Verdict } from "../../rollout/verdict.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { ownEntryOf } from "../inventory/membership.ts";
 import { findLive, type ObjectHistory, type Snapshot } from "../model/snapshot.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { formatTime, parseTime } from "../../model/base/time.ts";
-import type { StandstillStatus } from "../../report/documents/judgement.ts";
+import type { StandstillStatus } from "../../state/status/judgement.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan } from "../model/plan.ts";
 import type { ObjectHistory, Snapshot } from "../model/snapshot.ts";

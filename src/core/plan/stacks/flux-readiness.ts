@@ -4,15 +4,11 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { listHealthCheckRefs } from "../../config/health-checks.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { isPinned } from "../../report/documents/holds.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
-import {
-  hasSkippedChange,
-  isSettled,
-  withoutReady,
-} from "../../report/documents/status-predicates.ts";
-import { assess } from "../../report/verdict/assessment.ts";
+import { isPinned } from "../../state/status/holds.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { hasSkippedChange, isSettled, withoutReady } from "../../state/status/status-predicates.ts";
+import { assess } from "../../state/verdict/assessment.ts";
 import type { Dependency } from "./rollout.ts";
 
 /** A dependency, or a stack below it, that has not rolled out. */

@@ -7,7 +7,7 @@ import { weakerOf } from "../../model/base/mode.ts";
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import type { OtherAgentStatus } from "../../report/documents/status-document.ts";
+import type { OtherAgentStatus } from "../../state/status/status-document.ts";
 import type { StackRules } from "../model/snapshot.ts";
 
 /**

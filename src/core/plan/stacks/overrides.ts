@@ -1,9 +1,9 @@
 import type { SourceOrder, SourcePositions } from "../../config/agent-config.ts";
 import { formatLocation, type Manifest, type Warning } from "../../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
+import type { DesiredState } from "../../revisions/desired-state.ts";
 import { buildGraph } from "../../rollout/graph/graph.ts";
 import type { GraphInput } from "../../rollout/graph/input.ts";
-import type { DesiredState } from "../model/snapshot.ts";
 
 /**
  * Leaves out the objects that a later source of the same Application defines too, as Argo CD does.

@@ -1,17 +1,17 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { nameChange } from "../../report/documents/named-commit.ts";
-import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
-import { isSettled } from "../../report/documents/status-predicates.ts";
-import { nameFailure } from "../../report/messages/blockers.ts";
-import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../report/messages/checks.ts";
-import { createObjectNamer } from "../../report/messages/objects.ts";
-import { findState, STATE_NAMES } from "../../report/messages/state-names.ts";
-import { assess } from "../../report/verdict/assessment.ts";
-import { isRecovering } from "../../report/verdict/stuck-objects.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
+import { nameChange } from "../../state/status/named-commit.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { isSettled } from "../../state/status/status-predicates.ts";
+import { assess } from "../../state/verdict/assessment.ts";
+import { isRecovering } from "../../state/verdict/stuck-objects.ts";
+import { CHECK_STATES, findFailedCheck, findHoldingCheck } from "../../state/wording/checks.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
+import { nameFailure } from "../../state/wording/stalls.ts";
+import { findState, STATE_NAMES } from "../../state/wording/state-names.ts";
 import type { StackWait } from "../model/snapshot.ts";
 
 /** A stack that another stack waits for. */

@@ -1,6 +1,6 @@
-import { isPinned } from "../../report/documents/holds.ts";
-import type { StackStatus } from "../../report/documents/status-document.ts";
-import { assess } from "../../report/verdict/assessment.ts";
+import { isPinned } from "../../state/status/holds.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { assess } from "../../state/verdict/assessment.ts";
 import type { StackWait } from "../model/snapshot.ts";
 import type { Dependency } from "./rollout.ts";
 

@@ -1,9 +1,9 @@
-import type { PodChange } from "../../report/documents/pod-change.ts";
-import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
-import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
-import { isStalled } from "../../report/verdict/stuck-objects.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, type Verdict, waiting } from "../../rollout/verdict.ts";
+import type { PodChange } from "../../state/status/pod-change.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { isSettled, withoutReady } from "../../state/status/status-predicates.ts";
+import { isStalled } from "../../state/verdict/stuck-objects.ts";
 import type { ForeignPodChange, ForeignWait } from "../model/foreign-calls.ts";
 
 /** The target is left as it is, or it goes back only after its dependents. */

@@ -1,12 +1,16 @@
 import type { Manifest } from "../../manifests/manifest.ts";
-import { findRefused } from "../../migration/unfinished-work.ts";
-import { coverageOf, HELD_KEYS_MAX, type StoredHold } from "../../migration/upgrade-record.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import type { StackStatus } from "../../report/documents/status-document.ts";
-import { hasUpgradeHold } from "../../report/documents/status-predicates.ts";
-import type { StepResult } from "../../report/status/summary.ts";
+import { findRefused } from "../../state/migration/unfinished-work.ts";
+import {
+  coverageOf,
+  HELD_KEYS_MAX,
+  type StoredHold,
+} from "../../state/migration/upgrade-record.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { hasUpgradeHold } from "../../state/status/status-predicates.ts";
 import type { ObjectPlan, Plan } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
+import type { StepResult } from "../model/step-result.ts";
 
 /** A pass on the revision whose changes the hold has released. */
 export interface ReviewedPass {

@@ -1,20 +1,20 @@
 import { dequal } from "dequal";
 import { preciseTime } from "../../model/base/period.ts";
-import { mayHaveFailed } from "../../plan/inventory/rollout-history.ts";
-import type {
-  RolloutWatch,
-  Stall,
-  WatchedCheck,
-  WatchedFault,
-} from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { isSettled } from "../../report/documents/status-predicates.ts";
 import type { ChildRollout } from "../../report/history/children.ts";
 import type { RolloutProgress } from "../../report/history/observation.ts";
 import { endRolloutIfDoneOrFailed, toCauseLine } from "../../report/history/transitions.ts";
 import { recoveryMsOf } from "../../rollout/crashes/streak.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { mayHaveFailed } from "../../state/records/rollout-history.ts";
+import type {
+  RolloutWatch,
+  Stall,
+  WatchedCheck,
+  WatchedFault,
+} from "../../state/status/judgement.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
+import { isSettled } from "../../state/status/status-predicates.ts";
 import { withBlamedCommits } from "./blamed-commits.ts";
 import { advanceChecks, describeChecks, findUnobservedSince } from "./checks.ts";
 import { advanceDoubts, listStalledFaults, withoutFailure } from "./doubts.ts";

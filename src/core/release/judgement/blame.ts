@@ -1,6 +1,6 @@
 import { shortCommit } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
-import type { WatchedFault } from "../../report/documents/judgement.ts";
+import type { WatchedFault } from "../../state/status/judgement.ts";
 import type { Bystander, NearbyRelease } from "./bystanders.ts";
 
 /** Two things that begin to fail within this time do so together. */

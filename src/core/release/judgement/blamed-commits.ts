@@ -1,8 +1,8 @@
 import { listCommitsOf, listSuspects, withoutRepeats } from "../../changes/authors.ts";
 import type { ChangeLog } from "../../changes/log.ts";
-import { BLAMED_MAX, type RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { CommitSummary } from "../../report/documents/stack-change.ts";
 import type { ChildRollout } from "../../report/history/children.ts";
+import { BLAMED_MAX, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { CommitSummary } from "../../state/status/stack-change.ts";
 
 type Records = readonly RolloutRecord[];
 

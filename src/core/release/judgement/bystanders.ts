@@ -3,8 +3,6 @@ import { type JsonObject, numberAt } from "../../model/object/json.ts";
 import { createdAt, generationOf, idOf, isTerminating } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { hasNeverRolledOut } from "../../plan/policy/claimed-data.ts";
-import type { WatchedWorkload } from "../../report/documents/judgement.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { stayUpMsOf } from "../../rollout/crashes/recovery.ts";
 import {
   isLongRunning,
@@ -19,6 +17,8 @@ import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
 import { findWriteTime } from "../../rollout/write-times.ts";
+import type { WatchedWorkload } from "../../state/status/judgement.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { indexCallees } from "./callers.ts";
 import type { EmptyService } from "./empty-services.ts";
 import { mayRunPods } from "./kinds.ts";

@@ -11,11 +11,11 @@ import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { isStoredAs } from "../../plan/desired/live-match.ts";
 import type { WriteStep } from "../../plan/model/plan.ts";
-import type { WatchedWorkload } from "../../report/documents/judgement.ts";
 import { listRuns, listWorkloads } from "../../rollout/crashes/runs.ts";
 import { findConfigReferences } from "../../rollout/references/config-references.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { WatchedWorkload } from "../../state/status/judgement.ts";
 
 /** The fields of a pod that decide which nodes have room for it, apart from its containers' resources. */
 const PLACEMENT_FIELDS = [

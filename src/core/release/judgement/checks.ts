@@ -1,7 +1,7 @@
 import { lengthOf, preciseTime } from "../../model/base/period.ts";
-import type { CheckStatus, RolloutWatch, WatchedCheck } from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import type { CheckStatus, RolloutWatch, WatchedCheck } from "../../state/status/judgement.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import type { CheckResult } from "./check-result.ts";
 import { checkIdOf, isDoubtful } from "./faults.ts";
 import { type CheckRule, isUp, isWithin, type RolloutObservation } from "./observation.ts";

@@ -1,9 +1,9 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { preciseTime } from "../../model/base/period.ts";
-import type { RolloutWatch, WatchedFault } from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isRolloutOf } from "../../report/history/transitions.ts";
+import type { RolloutWatch, WatchedFault } from "../../state/status/judgement.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { checkIdOf, isDoubtful, isFailingWorkload, listShownFaults } from "./faults.ts";
 import { hasOldPodRecovered } from "./late-failure.ts";
 import type { RolloutObservation } from "./observation.ts";

@@ -1,21 +1,21 @@
 import { dequal } from "dequal";
 import { lengthOf } from "../../model/base/period.ts";
 import { formatTime } from "../../model/base/time.ts";
-import type {
-  FaultStatus,
-  RolloutWatch,
-  WatchedCheck,
-  WatchedFault,
-  WatchedWorkload,
-} from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import type { RolloutBlame } from "../../report/history/observation.ts";
 import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
 import { listRuns } from "../../rollout/crashes/runs.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import type {
+  FaultStatus,
+  RolloutWatch,
+  WatchedCheck,
+  WatchedFault,
+  WatchedWorkload,
+} from "../../state/status/judgement.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { findBlame, type Incident, isStillDown, SKEW_MS, type Suspect } from "./blame.ts";
 import {
   type Bystander,

@@ -1,9 +1,9 @@
 import { pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
-import type { CrashStatus } from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { hasRelapsed, RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import type { CrashStatus } from "../../rollout/crashes/status.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { isIdle, type RolloutObservation } from "./observation.ts";
 import { describeCheckCause } from "./workloads.ts";
 

@@ -1,8 +1,8 @@
-import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ChildRollout } from "../../report/history/children.ts";
 import { toCauseLine } from "../../report/history/transitions.ts";
-import { describeStall } from "../../report/messages/blockers.ts";
 import { CHECK_FAILED } from "../../rollout/verdict.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import { describeStall } from "../../state/wording/stalls.ts";
 import { SKEW_MS } from "./blame.ts";
 import { listRecoveredOldPods } from "./bystanders.ts";
 import { isFailingWorkload, weighForRollout } from "./faults.ts";

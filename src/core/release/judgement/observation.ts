@@ -1,8 +1,8 @@
 import type { ChangeLog } from "../../changes/log.ts";
 import type { AnalysisCheck, StackConfig } from "../../config/agent-config.ts";
-import type { WatchedWorkload } from "../../report/documents/judgement.ts";
-import type { ObjectStatus, StackStatus } from "../../report/documents/status-document.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { WatchedWorkload } from "../../state/status/judgement.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import type { Nearby } from "./bystanders.ts";
 import type { CheckResult } from "./check-result.ts";
 import type { ReadSource } from "./source-changes.ts";

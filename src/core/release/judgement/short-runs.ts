@@ -1,12 +1,12 @@
 import type { WriteStep } from "../../plan/model/plan.ts";
-import type { WatchedFault, WatchedWorkload } from "../../report/documents/judgement.ts";
+import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
+import { imageSetOf, listChangedImages } from "../../rollout/versions/image-history.ts";
+import type { WatchedFault, WatchedWorkload } from "../../state/status/judgement.ts";
 import {
   findMigration,
   isGoodRollout,
   type RolloutRecord,
-} from "../../report/documents/rollout-record.ts";
-import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
-import { imageSetOf, listChangedImages } from "../../rollout/versions/image-history.ts";
+} from "../../state/status/rollout-record.ts";
 import { onsetsOf, WELL_MS } from "./bystanders.ts";
 import type { RolloutObservation } from "./observation.ts";
 import type { WatchContext } from "./watch.ts";

@@ -1,8 +1,8 @@
-import { TEST_FAILED } from "../../manifests/hooks/state.ts";
 import { type Period, pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { truncate } from "../../model/base/text.ts";
-import type { Stall } from "../../report/documents/judgement.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
+import { TEST_FAILED } from "../../rollout/hooks/state.ts";
+import type { Stall } from "../../state/status/judgement.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 
 /** How long an object must be down in all before `onFailure` acts, unless `onFailure.after` is set. */
 export const DEFAULT_ON_FAILURE_AFTER_MS = 120_000;

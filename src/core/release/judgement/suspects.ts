@@ -1,11 +1,11 @@
 import { listAuthors, listChangesOf, listCommitsOf } from "../../changes/authors.ts";
 import { type ChangeLog, mayChange } from "../../changes/log.ts";
 import { shortCommit } from "../../model/base/text.ts";
-import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
-import { nameRollout } from "../../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
+import type { RolloutWatch, WatchedWorkload } from "../../state/status/judgement.ts";
+import { nameRollout } from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import type { Suspect } from "./blame.ts";
 import { type NearbyRelease, onsetsOf } from "./bystanders.ts";
 import { isWithin, type JudgementRules } from "./observation.ts";

@@ -1,5 +1,5 @@
 import { preciseTime } from "../../model/base/period.ts";
-import type { WatchedFault } from "../../report/documents/judgement.ts";
+import type { WatchedFault } from "../../state/status/judgement.ts";
 import type { Incident } from "./blame.ts";
 import type { RolloutObservation } from "./observation.ts";
 

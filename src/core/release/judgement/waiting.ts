@@ -1,8 +1,6 @@
 import { countText } from "../../model/base/text.ts";
 import { type JsonObject, valueAt } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import type { WatchedFault, WatchedWorkload } from "../../report/documents/judgement.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { listContainers } from "../../rollout/pods/containers.ts";
 import { findUnreplacedPods } from "../../rollout/pods/replacement.ts";
@@ -10,6 +8,8 @@ import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasCode } from "../../rollout/stall-codes.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { WatchedFault, WatchedWorkload } from "../../state/status/judgement.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import type { JudgementRules, RolloutObservation } from "./observation.ts";
 
 /** Why the API server cannot admit a pod, whatever its containers are. */

@@ -1,16 +1,12 @@
-import { parseDuration } from "../../config/values/duration.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { takeFitting } from "../../model/base/encoding.ts";
 import { pausePeriod, preciseTime } from "../../model/base/period.ts";
 import { type JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import type {
-  RolloutWatch,
-  WatchedCheck,
-  WatchedWorkload,
-} from "../../report/documents/judgement.ts";
-import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { parseDuration } from "../../model/values/duration.ts";
 import { RELAPSE_MS } from "../../rollout/crashes/outage.ts";
+import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../../state/status/judgement.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
 import { beginCheck, isFailing } from "./checks.ts";
 import { checkIdOf } from "./faults.ts";
 import { isCustomResource, mayRunPods } from "./kinds.ts";

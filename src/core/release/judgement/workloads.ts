@@ -1,16 +1,12 @@
 import { lengthOf, pausePeriod, preciseTime, runPeriod } from "../../model/base/period.ts";
 import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
-import type {
-  RolloutWatch,
-  WatchedCheck,
-  WatchedWorkload,
-} from "../../report/documents/judgement.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { CHECK_STATES } from "../../report/messages/checks.ts";
 import { isScaledToZero } from "../../rollout/crashes/runs.ts";
 import { CHECK_FAILED, failed, type Verdict, waiting } from "../../rollout/verdict.ts";
+import type { RolloutWatch, WatchedCheck, WatchedWorkload } from "../../state/status/judgement.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
+import { CHECK_STATES } from "../../state/wording/checks.ts";
 import { holdsRollout } from "./checks.ts";
 import { isCustomResource } from "./kinds.ts";
 import { isIdle, isUp, isWithin, type RolloutObservation } from "./observation.ts";

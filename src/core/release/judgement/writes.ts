@@ -12,11 +12,11 @@ import {
 } from "../../plan/model/plan.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
 import { changesTemplate } from "../../plan/result/pod-replacement.ts";
-import type { RolloutWatch, WatchedWorkload } from "../../report/documents/judgement.ts";
-import { isGoodRollout, type RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { findLastReadyTime, findUntroubledStart, hasPods } from "../../rollout/crashes/runs.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
+import type { RolloutWatch, WatchedWorkload } from "../../state/status/judgement.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { isConfigSource, JUST_BEFORE_MS } from "./blame.ts";
 import {
   countEarlierPods,

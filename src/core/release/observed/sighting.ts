@@ -15,7 +15,7 @@ import { podTemplateOf } from "../../model/object/live-object.ts";
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import { isStoredAs } from "../../plan/desired/live-match.ts";
 import { findLive, type Snapshot } from "../../plan/model/snapshot.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 /** A revision that another tool may deploy. `record` describes its commit. */
 export interface KnownRevision {

@@ -1,8 +1,8 @@
 import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
-import { findLastGood } from "../../plan/inventory/rollout-history.ts";
-import { changeOf } from "../../report/documents/named-commit.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import { findLastGood } from "../../state/records/rollout-history.ts";
+import { changeOf } from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import { findActionTime } from "../judgement/stalls.ts";
 import { findHistoryObstacle, type RollbackFacts } from "../response/obstacles.ts";
 

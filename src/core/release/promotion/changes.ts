@@ -1,5 +1,5 @@
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { PromotedStack } from "../../report/messages/promotion.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 type VersionChange = RolloutRecord["versions"][number];
 

@@ -1,8 +1,8 @@
-import type { PromotionStatus, StackStatus } from "../../report/documents/status-document.ts";
-import { isStackOff, withoutReady } from "../../report/documents/status-predicates.ts";
-import { assess, withVerdict } from "../../report/verdict/assessment.ts";
-import type { Effects, Reason } from "../../report/verdict/effects.ts";
 import type { Message } from "../../rollout/messages/message.ts";
+import type { PromotionStatus, StackStatus } from "../../state/status/status-document.ts";
+import { isStackOff, withoutReady } from "../../state/status/status-predicates.ts";
+import { assess, withVerdict } from "../../state/verdict/assessment.ts";
+import type { Effects, Reason } from "../../state/verdict/effects.ts";
 import type { KnownStack } from "./soak.ts";
 
 export interface PromotionHealth {

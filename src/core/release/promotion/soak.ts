@@ -1,5 +1,5 @@
 import { boundsOf } from "../../model/base/period.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 /** Enough of a digest to tell one stack's contents apart. Hundreds of them are stored. */
 const KEY_LENGTH = 12;

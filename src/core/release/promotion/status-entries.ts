@@ -1,15 +1,15 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { followsBranch } from "../../config/git/ref.ts";
-import { hideValues } from "../../drift/proposals/private-values.ts";
+import { hideValues } from "../../edits/proposals/private-values.ts";
 import type { Footprint } from "../../manifests/files/footprint.ts";
 import { folderOf } from "../../manifests/files/source-tree.ts";
-import type { StackStatus } from "../../report/documents/status-document.ts";
-import { isOpenDrift } from "../../report/documents/status-predicates.ts";
 import type { ReportedCommit, ReportedStack, StatusFile } from "../../report/fleet/status-file.ts";
 import { describeStack } from "../../report/messages/overview.ts";
-import { assess, isHeld } from "../../report/verdict/assessment.ts";
 import type { StoredMessage } from "../../rollout/messages/arguments.ts";
 import { wordsOf } from "../../rollout/messages/message.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { isOpenDrift } from "../../state/status/status-predicates.ts";
+import { assess, isHeld } from "../../state/verdict/assessment.ts";
 import type { PromotionCandidate } from "./candidate-log.ts";
 import { shorterPeriod } from "./soak.ts";
 

@@ -1,4 +1,4 @@
-import type { StoredTip } from "../../report/documents/promotion-log.ts";
+import type { StoredTip } from "../../state/status/promotion-log.ts";
 
 /** A tip that was fetched. */
 export interface FetchedTip extends Omit<StoredTip, "contents"> {

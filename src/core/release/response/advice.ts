@@ -1,8 +1,8 @@
-import { hasRollbackTarget } from "../../plan/inventory/rollout-history.ts";
-import { isUndoneCleared, type RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { StackStatus } from "../../report/documents/status-document.ts";
-import { withoutReady } from "../../report/documents/status-predicates.ts";
 import { isRolloutOf } from "../../report/history/transitions.ts";
+import { hasRollbackTarget } from "../../state/records/rollout-history.ts";
+import { isUndoneCleared, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { withoutReady } from "../../state/status/status-predicates.ts";
 import { describeFault, listShownFaults } from "../judgement/faults.ts";
 import { findHistoryObstacle } from "./obstacles.ts";
 

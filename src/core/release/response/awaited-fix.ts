@@ -15,7 +15,6 @@ import {
 import { isBuiltInKind, mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
 import type { StackRules } from "../../plan/model/snapshot.ts";
-import type { AwaitedFix } from "../../report/documents/incident-status.ts";
 import { indexAssociations } from "../../rollout/graph/associations/association-index.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
 import { findConfigReferences } from "../../rollout/references/config-references.ts";
@@ -23,6 +22,7 @@ import { findFieldReferences } from "../../rollout/references/field-references.t
 import { findPodReferences, findPodSpecs } from "../../rollout/references/pod-references.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import { configReferenceFieldsOf } from "../../rollout/restart/sources.ts";
+import type { AwaitedFix } from "../../state/status/incident-status.ts";
 
 const OBJECTS_MAX = 200;
 

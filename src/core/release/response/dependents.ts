@@ -1,8 +1,8 @@
 import { objectKey } from "../../model/object/object-id.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { AwaitedDependent } from "../../report/documents/status-predicates.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { compareVersions, parseVersion } from "../../rollout/versions/version.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { AwaitedDependent } from "../../state/status/status-predicates.ts";
 import type { FailedRollout } from "./response.ts";
 
 /**

@@ -4,10 +4,10 @@ import { durationText, settingDurationText, shortCommit } from "../../model/base
 import {
   chooseRollback,
   explainNamespaceOrPathChange,
-} from "../../plan/inventory/rollback-target.ts";
-import type { FaultStatus } from "../../report/documents/judgement.ts";
-import { changeOf, nameRollout } from "../../report/documents/named-commit.ts";
-import { findMigration, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+} from "../../state/rollback/rollback-target.ts";
+import type { FaultStatus } from "../../state/status/judgement.ts";
+import { changeOf, nameRollout } from "../../state/status/named-commit.ts";
+import { findMigration, type RolloutRecord } from "../../state/status/rollout-record.ts";
 
 export const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 export const TAKEN_OVER = "it was released before Lockstep took over";

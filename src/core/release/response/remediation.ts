@@ -1,10 +1,10 @@
 import type { Snapshot } from "../../plan/model/snapshot.ts";
-import type { RolloutRecord } from "../../report/documents/rollout-record.ts";
-import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../rollout/health/workloads.ts";
 import { findPodRevisions } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { conditionStatus } from "../../rollout/status-fields.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import { lacksRoom } from "../judgement/waiting.ts";
 import type { FailedRollout } from "./response.ts";
 

@@ -1,13 +1,12 @@
-import type { JsonObject } from "../../model/object/json.ts";
-import { textAt } from "../../model/object/json.ts";
-import { chooseRollback, reverseVersions } from "../../plan/inventory/rollback-target.ts";
-import type { StoredFailure, UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
-import type { StoredRollback } from "../../plan/inventory/stored-rollback.ts";
+import { type JsonObject, textAt } from "../../model/object/json.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
 import { findDataLoss } from "../../plan/policy/data-loss.ts";
 import { isDatabaseDowngrade } from "../../plan/policy/downgrade.ts";
-import type { Stall } from "../../report/documents/judgement.ts";
-import { changedSecretsField, type RolloutRecord } from "../../report/documents/rollout-record.ts";
+import type { StoredFailure, UnresolvedFailure } from "../../state/records/stored-failure.ts";
+import type { StoredRollback } from "../../state/records/stored-rollback.ts";
+import { chooseRollback, reverseVersions } from "../../state/rollback/rollback-target.ts";
+import type { Stall } from "../../state/status/judgement.ts";
+import { changedSecretsField, type RolloutRecord } from "../../state/status/rollout-record.ts";
 import {
   contentOf,
   findHistoryObstacle,

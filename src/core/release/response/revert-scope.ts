@@ -1,9 +1,9 @@
 import { listSuspects, withoutRepeats } from "../../changes/authors.ts";
 import { isMadeBy, listChangesUpTo, STACK_PREFIX } from "../../changes/log.ts";
 import type { History } from "../../changes/status-fields.ts";
-import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
-import { changeOf } from "../../report/documents/named-commit.ts";
-import type { CommitSummary } from "../../report/documents/stack-change.ts";
+import type { UnresolvedFailure } from "../../state/records/stored-failure.ts";
+import { changeOf } from "../../state/status/named-commit.ts";
+import type { CommitSummary } from "../../state/status/stack-change.ts";
 
 /** What the revert of a failure is about. */
 export interface FailureScope {

@@ -1,7 +1,7 @@
 import { listChangesIn } from "../../changes/authors.ts";
 import { type ChangeLog, type LoggedChange, listChangesUpTo } from "../../changes/log.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import { assess } from "../verdict/assessment.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import { assess } from "../../state/verdict/assessment.ts";
 import { haveSameResult, isOwnChange } from "./remains.ts";
 import type { FollowingStack } from "./stack.ts";
 

@@ -1,10 +1,10 @@
 import { listChangesIn, listCommitsOf } from "../../changes/authors.ts";
 import { isMadeBy, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
-import type { CheckStatus } from "../documents/judgement.ts";
-import { changeOf } from "../documents/named-commit.ts";
-import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { ObjectStatus } from "../documents/status-document.ts";
-import { hasSkippedChange, isSettled, withoutReady } from "../documents/status-predicates.ts";
+import type { CheckStatus } from "../../state/status/judgement.ts";
+import { changeOf } from "../../state/status/named-commit.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
+import { hasSkippedChange, isSettled, withoutReady } from "../../state/status/status-predicates.ts";
 import { explainWindow } from "../messages/incidents.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type LoggedStack, listRunning } from "./position.ts";

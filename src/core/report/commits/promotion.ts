@@ -1,5 +1,5 @@
-import type { StoredTip } from "../documents/promotion-log.ts";
-import type { PromotionStatus, StackStatus } from "../documents/status-document.ts";
+import type { StoredTip } from "../../state/status/promotion-log.ts";
+import type { PromotionStatus, StackStatus } from "../../state/status/status-document.ts";
 
 /** The promotion that a stack takes part in, without what it says about the changes of other stacks. */
 export interface SharedPromotion {

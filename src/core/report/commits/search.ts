@@ -1,6 +1,6 @@
 import type { LoggedChange } from "../../changes/log.ts";
 import { compareText } from "../../model/base/text.ts";
-import type { CommitSummary } from "../documents/stack-change.ts";
+import type { CommitSummary } from "../../state/status/stack-change.ts";
 import { type Histories, type TracedStack, traceCommit } from "./trace.ts";
 
 /** How many matching commits are traced, newest first. */

@@ -1,7 +1,7 @@
 import type { LoggedChange } from "../../changes/log.ts";
 import type { Mode } from "../../model/base/mode.ts";
-import type { CommitSummary } from "../documents/stack-change.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { CommitSummary } from "../../state/status/stack-change.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 import type { SharedPromotion } from "./promotion.ts";
 
 /** Its text is masked. */

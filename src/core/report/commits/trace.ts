@@ -2,8 +2,8 @@ import { isMadeBy, type LoggedChange, listChangesUpTo, STACK_PREFIX } from "../.
 import { readChangeLog } from "../../changes/stored-log.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
-import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
-import { EARLIER_COMMITS_MAX } from "../documents/stack-change.ts";
+import { parseRollouts } from "../../state/records/rollout-history.ts";
+import { EARLIER_COMMITS_MAX } from "../../state/status/stack-change.ts";
 import type { LoggedStack } from "./position.ts";
 import {
   COMMIT_STAGES,

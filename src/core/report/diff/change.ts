@@ -14,7 +14,7 @@ import { type ObjectId } from "../../model/object/object-id.ts";
 import { withoutPaths } from "../../plan/desired/request-body.ts";
 import { type PendingChange, type WriteStep } from "../../plan/model/plan.ts";
 import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
-import { type ObjectDiff, type ObjectStatus } from "../documents/status-document.ts";
+import { type ObjectDiff, type ObjectStatus } from "../../state/status/status-document.ts";
 import { type DiffOptions, diffFields } from "./fields.ts";
 
 /**

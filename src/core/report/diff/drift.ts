@@ -1,6 +1,6 @@
 import { SECRET_MASK, WITHHELD } from "../../model/base/credential-names.ts";
 import { isJsonEqual, type Json } from "../../model/object/json.ts";
-import type { DriftStatus } from "../documents/status-document.ts";
+import type { DriftStatus } from "../../state/status/status-document.ts";
 import { diffLines } from "./lines.ts";
 
 /** The most lines of one field. */

@@ -7,6 +7,7 @@ import { valueIn } from "../../drift/ownership/fields/resolution.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES, LAST_APPLIED } from "../../model/base/control-keys.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
+import { redactPath } from "../../model/masking/redaction.ts";
 import { maskValue } from "../../model/object/credentials.ts";
 import {
   isJsonEqual,
@@ -18,8 +19,7 @@ import {
 } from "../../model/object/json.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import { pointerSegments } from "../../model/object/pointer.ts";
-import { redactPath } from "../documents/redaction.ts";
-import { type FieldDiff } from "../documents/status-document.ts";
+import { type FieldDiff } from "../../state/status/status-document.ts";
 
 /** Lockstep writes these keys itself, so diffs leave them out. */
 const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([

@@ -1,6 +1,10 @@
 import { reasonInfo } from "../../rollout/reasons.ts";
-import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isDeadlocked } from "../documents/status-predicates.ts";
+import type {
+  BlockerStatus,
+  ObjectStatus,
+  StackStatus,
+} from "../../state/status/status-document.ts";
+import { isDeadlocked } from "../../state/status/status-predicates.ts";
 import { explainHeld } from "../messages/blockers.ts";
 
 /** Something in a plan that waiting cannot end. `id` is empty if it concerns the whole stack. */

@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { countText, cutAt, escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { type Json } from "../../model/object/json.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { type FieldDiff } from "../documents/status-document.ts";
+import { type FieldDiff } from "../../state/status/status-document.ts";
 
 const LINE_LENGTH_MAX = 240;
 const CONTEXT_LINES = 2;

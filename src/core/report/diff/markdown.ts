@@ -1,7 +1,7 @@
 import { listText } from "../../model/base/text.ts";
 import { isInferred } from "../../rollout/graph/model/origin.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
-import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
+import type { BlockerStatus, ObjectStatus } from "../../state/status/status-document.ts";
 import { listCallsTogether, nameCall } from "../messages/calls.ts";
 import {
   type MarkdownTable,

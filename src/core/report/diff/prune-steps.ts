@@ -1,5 +1,5 @@
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 import type { PlanSteps } from "./steps.ts";
 
 /** The step of each orphan that a sync would delete, by id. A prune whose wait no step ends has none. */

@@ -6,10 +6,10 @@ import {
   type BlockerStatus,
   type ObjectStatus,
   type StackStatus,
-} from "../documents/status-document.ts";
+} from "../../state/status/status-document.ts";
+import { createObjectNamer, type ObjectNamer } from "../../state/wording/objects.ts";
 import { explainHeld } from "../messages/blockers.ts";
 import { markdownSentence } from "../messages/markdown.ts";
-import { createObjectNamer, type ObjectNamer } from "../messages/objects.ts";
 import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
 
 /** The most warnings about changes in the review of one stack. The status has the others. */

@@ -1,7 +1,7 @@
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
-import { HELD_STACK_PREFIX } from "../documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { isSettled } from "../documents/status-predicates.ts";
+import { HELD_STACK_PREFIX } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { isSettled } from "../../state/status/status-predicates.ts";
 import { findLastingHolds, type LastingHold } from "./lasting-holds.ts";
 
 /** The order in which some plans, carried out together, write their objects. */

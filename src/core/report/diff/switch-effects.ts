@@ -2,7 +2,7 @@ import { APPLIERS } from "../../catalogue/delivery/tracking.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import { orderPrunes } from "./prune-steps.ts";
 import { orderSteps } from "./steps.ts";
 

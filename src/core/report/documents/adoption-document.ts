@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
-import { stackSchema } from "./status-document.ts";
+import { type ReadonlyOutput, redactedValueSchema } from "../../model/values/schema-types.ts";
+import { stackSchema, unadoptedReason } from "../../state/status/status-document.ts";
 
 /** The commit that the edit undoes, if it only restores what the object was before it. */
 const undoes = z.string().exactOptional();

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
-import { type ReadonlyOutput, redactedValueSchema } from "./schema-types.ts";
+import { type ReadonlyOutput, redactedValueSchema } from "../../model/values/schema-types.ts";
 
 /**
  * How Lockstep regards an owner of a field.

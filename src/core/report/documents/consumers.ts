@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ReadonlyOutput } from "./schema-types.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
 
 const consumer = z.object({
   id: z.string(),

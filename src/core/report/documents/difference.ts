@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { ReadonlyOutput } from "./schema-types.ts";
-import { driftSchema, stackSchema } from "./status-document.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
+import { driftSchema, stackSchema } from "../../state/status/status-document.ts";
 
 const explanation = z.object({
   /** Who did what where: `kubectl-edit changed spec.replicas from 3 to 5`. */

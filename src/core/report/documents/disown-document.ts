@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { ReadonlyOutput } from "./schema-types.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
 
 /**
  * The result of removing Wave's ownerReferences to one stack's workloads from a Secret or

@@ -1,5 +1,6 @@
 import { z } from "zod";
-import type { ReadonlyOutput } from "./schema-types.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
+import { compareNewest } from "../../state/status/drift-entries.ts";
 import {
   blockerSchema,
   driftSchema,
@@ -7,7 +8,7 @@ import {
   orphanSchema,
   restartSchema,
   skipSchema,
-} from "./status-document.ts";
+} from "../../state/status/status-document.ts";
 
 const entry = driftSchema.extend({
   /** `open`: still present. `reverted`: reverted by Lockstep. `gone`: ended without a revert. */
@@ -82,3 +83,17 @@ export const driftReportSchema = z.object({
   tiers: z.array(z.object({ id: z.string(), tier: z.int() })),
 });
 export type DriftReport = ReadonlyOutput<typeof driftReportSchema>;
+
+/** The fields that one write changed in one object, and that had the same outcome. */
+export type ReportEdit = readonly [ReportEntry, ...ReportEntry[]];
+
+/** Groups entries into edits, newest first. */
+export function groupEdits(entries: readonly ReportEntry[]): readonly ReportEdit[] {
+  const groups = Map.groupBy(entries.toSorted(compareNewest), (each) => {
+    const { id, manager, user, at, seenAt, state, action } = each;
+    return JSON.stringify([id, manager, user, at, seenAt, state, action]);
+  });
+  return [...groups.values()].flatMap(([first, ...others]): ReportEdit[] =>
+    first === undefined ? [] : [[first, ...others]],
+  );
+}

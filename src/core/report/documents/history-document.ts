@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { actionsSchema } from "./actions.ts";
-import { rolloutRecordSchema } from "./rollout-record.ts";
-import type { ReadonlyOutput } from "./schema-types.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
+import { actionsSchema } from "../../state/status/actions.ts";
+import { rolloutRecordSchema } from "../../state/status/rollout-record.ts";
 
 const rollout = rolloutRecordSchema.extend({
   /** The commit's page. Absent if the forge is unknown. */

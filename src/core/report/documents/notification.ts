@@ -1,28 +1,7 @@
 import { z } from "zod";
+import { NOTIFICATION_EVENTS, type NotificationEvent } from "../../config/schema/notifications.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
-import { commitSummarySchema } from "./stack-change.ts";
-
-export const NOTIFICATION_EVENTS = [
-  "rolled-out",
-  "stalled",
-  "commit-rejected",
-  "drift",
-  "fight",
-  "blocked",
-  "recovered",
-  "suspended",
-  "resumed",
-  "hotfix",
-  "hotfix-ended",
-  "rollback",
-  "revert-proposed",
-  "action",
-  "held",
-  "promotion-proposed",
-  "promoted",
-] as const;
-
-export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];
+import { commitSummarySchema } from "../../state/status/stack-change.ts";
 
 /** The events whose message names the commit's subject. */
 export const EVENTS_WITH_SUBJECT: readonly NotificationEvent[] = [

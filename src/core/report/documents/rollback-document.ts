@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { rollbackSchema } from "./incident-status.ts";
-import { rolloutRecordSchema } from "./rollout-record.ts";
-import type { ReadonlyOutput } from "./schema-types.ts";
-import { stackSchema } from "./status-document.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
+import { rollbackSchema } from "../../state/status/incident-status.ts";
+import { rolloutRecordSchema } from "../../state/status/rollout-record.ts";
+import { stackSchema } from "../../state/status/status-document.ts";
 
 const { versions } = rolloutRecordSchema.shape;
 

@@ -2,12 +2,12 @@ import { structuredPatch } from "diff";
 import { type AdoptableDrift, type Adoption, isInGit } from "../../drift/adopt/adoption.ts";
 import { decodeBase64Utf8 } from "../../model/base/encoding.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
+import { redactPath, redactValue } from "../../model/masking/redaction.ts";
 import { maskLines } from "../../model/object/credentials.ts";
 import { isJsonObject, type Json } from "../../model/object/json.ts";
 import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 import type { StackAdoption } from "../documents/adoption-document.ts";
-import { redactPath, redactValue } from "../documents/redaction.ts";
-import type { StackStatus } from "../documents/status-document.ts";
 import { explainUnadopted } from "../messages/adoption.ts";
 
 /**

@@ -12,9 +12,6 @@ import { WITHHELD } from "../../model/base/credential-names.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
-import { isJsonEqual, type Json } from "../../model/object/json.ts";
-import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
-import { differingLines } from "../diff/drift.ts";
 import {
   limitSize,
   maskSecrets,
@@ -22,8 +19,11 @@ import {
   redactPath,
   redactStored,
   withoutDiff,
-} from "../documents/redaction.ts";
-import type { DriftStatus, FightStatus } from "../documents/status-document.ts";
+} from "../../model/masking/redaction.ts";
+import { isJsonEqual, type Json } from "../../model/object/json.ts";
+import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
+import type { DriftStatus, FightStatus } from "../../state/status/status-document.ts";
+import { differingLines } from "../diff/drift.ts";
 
 interface DriftOutcome {
   readonly action: DriftAction;

@@ -3,9 +3,9 @@ import type { Drift } from "../../drift/drift.ts";
 import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { SECRET_MASK } from "../../model/base/credential-names.ts";
 import { Memos } from "../../model/base/memoize.ts";
+import { maskSetItem } from "../../model/masking/redaction.ts";
 import type { PlannedDrift } from "../../plan/model/plan.ts";
-import { maskSetItem } from "../documents/redaction.ts";
-import type { DriftStatus } from "../documents/status-document.ts";
+import type { DriftStatus } from "../../state/status/status-document.ts";
 import { describeDrift } from "./drift.ts";
 
 /** What decides how much of a drift is shown. */

@@ -1,5 +1,5 @@
 import type { SkippedInput } from "../../manifests/manifest.ts";
-import type { LeftOutStatus } from "../documents/status-document.ts";
+import type { LeftOutStatus } from "../../state/status/status-document.ts";
 
 /** The maximum number of files that a document names. The rest are only counted. */
 const LISTED_FILES_MAX = 100;

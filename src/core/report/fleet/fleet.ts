@@ -1,8 +1,8 @@
 import type { TreeEntry } from "../../manifests/files/source-tree.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import { compareText, durationText } from "../../model/base/text.ts";
+import { STACK_GROUPS } from "../../state/verdict/effects.ts";
 import { webUrl } from "../messages/forge-urls.ts";
-import { STACK_GROUPS } from "../verdict/effects.ts";
 import { type BranchReport, isStale, type ReportedStack, type StatusFile } from "./status-file.ts";
 import { type FleetWave, listWaves } from "./waves.ts";
 

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { decodeUtf8 } from "../../model/base/encoding.ts";
 import { parseJson, valueAt } from "../../model/object/json.ts";
+import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
 import { messageSchema } from "../../rollout/messages/arguments.ts";
-import type { ReadonlyOutput } from "../documents/schema-types.ts";
-import { STACK_GROUPS } from "../verdict/effects.ts";
+import { STACK_GROUPS } from "../../state/verdict/effects.ts";
 
 /** It is raised only if an older reader would misread the file. Readers ignore unknown fields. */
 export const STATUS_FILE_VERSION = 1;

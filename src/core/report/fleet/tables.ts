@@ -1,7 +1,7 @@
 import { compareText, countText, shortCommit, truncate } from "../../model/base/text.ts";
+import { STATE_NAMES } from "../../state/wording/state-names.ts";
 import { commitPageUrl } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow } from "../messages/markdown.ts";
-import { STATE_NAMES } from "../messages/state-names.ts";
 import {
   compareStates,
   type FleetCluster,

@@ -1,6 +1,6 @@
-import { ACTIONS_MAX, type StackAction } from "../documents/actions.ts";
-import { changeOf } from "../documents/named-commit.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { ACTIONS_MAX, type StackAction } from "../../state/status/actions.ts";
+import { changeOf } from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 /** The approval of a rollout's change that is nearest to its start. It may be recorded just after that. */
 export function findApproval(

@@ -1,13 +1,13 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { numberAt, parseJson } from "../../model/object/json.ts";
-import { parseRollouts } from "../../plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../state/records/rollout-history.ts";
 import {
   describeCommit,
   headlineOf,
   listNotableBlame,
   nameRollout,
-} from "../documents/named-commit.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+} from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import { commitUrl, type LinkedStack } from "../messages/forge-urls.ts";
 import { markdownCode, markdownRow, sanitizeForCommitMessage } from "../messages/markdown.ts";
 import {

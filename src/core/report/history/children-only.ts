@@ -1,4 +1,4 @@
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import type { ChildRollout } from "./children.ts";
 import { addChanges, toCauseLine } from "./transitions.ts";
 

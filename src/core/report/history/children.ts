@@ -1,12 +1,12 @@
 import type { ChangeLog } from "../../changes/log.ts";
+import { describeValidationError } from "../../model/base/problem.ts";
 import {
   HELD_STACK_PREFIX,
   isGoodRollout,
   type RolloutRecord,
-} from "../documents/rollout-record.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { hasSkippedChange, withoutReady } from "../documents/status-predicates.ts";
-import { describeValidationError } from "../messages/errors.ts";
+} from "../../state/status/rollout-record.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { hasSkippedChange, withoutReady } from "../../state/status/status-predicates.ts";
 import type { ChildState } from "../status/children.ts";
 import type { RolloutProgress } from "./observation.ts";
 

@@ -1,9 +1,9 @@
 import { listCommitsOf, listSuspects } from "../../changes/authors.ts";
 import { isMadeBy, mayChange } from "../../changes/log.ts";
-import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { withoutReady } from "../documents/status-predicates.ts";
-import { assess } from "../verdict/assessment.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { withoutReady } from "../../state/status/status-predicates.ts";
+import { assess } from "../../state/verdict/assessment.ts";
 import type { ChildRollout } from "./children.ts";
 
 type Records = readonly RolloutRecord[];

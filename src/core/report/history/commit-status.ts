@@ -1,18 +1,18 @@
 import { maskCredentials } from "../../model/base/masking.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { countText, listText, shortCommit, truncate } from "../../model/base/text.ts";
-import type { ChildrenStatus } from "../documents/children-status.ts";
-import { nameCandidates } from "../documents/named-commit.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { isTipRejected } from "../documents/status-predicates.ts";
+import type { ChildrenStatus } from "../../state/status/children-status.ts";
+import { nameCandidates } from "../../state/status/named-commit.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { isTipRejected } from "../../state/status/status-predicates.ts";
+import { assess } from "../../state/verdict/assessment.ts";
+import { createObjectNamer, groupByTier } from "../../state/wording/objects.ts";
 import { findWaitingCommit, nameAwaitedFix } from "../messages/awaited-fix.ts";
 import { explainHeld } from "../messages/blockers.ts";
 import { nameChild } from "../messages/child-names.ts";
 import { explainWindow, onHoldCountsSuffix } from "../messages/incidents.ts";
-import { createObjectNamer, groupByTier } from "../messages/objects.ts";
 import { describeStack } from "../messages/overview.ts";
 import { childStateOf, summarizeChildren } from "../status/children.ts";
-import { assess } from "../verdict/assessment.ts";
 import {
   type ChildRollout,
   changesOwnObjects,

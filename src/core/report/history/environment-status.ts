@@ -1,5 +1,5 @@
 import { listText } from "../../model/base/text.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 import { describeStack } from "../messages/overview.ts";
 import { childStateOf } from "../status/children.ts";
 import { type CommitState, toDescription } from "./commit-status.ts";

@@ -1,9 +1,9 @@
 import { isHotfixDrift } from "../../drift/drift.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import type { StackRules } from "../../plan/model/snapshot.ts";
-import { isGoodRollout, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
-import { withoutReady } from "../documents/status-predicates.ts";
+import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { DriftStatus, StackStatus } from "../../state/status/status-document.ts";
+import { withoutReady } from "../../state/status/status-predicates.ts";
 
 const LISTED_MAX = 20;
 

@@ -5,15 +5,15 @@ import { annotationOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan, Plan } from "../../plan/model/plan.ts";
 import { findLive, type Snapshot } from "../../plan/model/snapshot.ts";
+import type { StepResult } from "../../plan/model/step-result.ts";
 import { hasClaim } from "../../plan/policy/claimed-data.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { hasUpgradeHold, isSettled, withoutReady } from "../documents/status-predicates.ts";
-import { describeStall } from "../messages/blockers.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
+import { hasUpgradeHold, isSettled, withoutReady } from "../../state/status/status-predicates.ts";
+import { assess } from "../../state/verdict/assessment.ts";
+import { describeStall } from "../../state/wording/stalls.ts";
 import { explainManualRepair } from "../messages/stack-state.ts";
-import type { StepResult } from "../status/summary.ts";
-import { assess } from "../verdict/assessment.ts";
 
 /** The part of a rollout's changes that comes from one plan or one child. */
 export type RolloutChanges = Pick<

@@ -1,7 +1,7 @@
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { isSettled, withoutReady } from "../../state/status/status-predicates.ts";
 import type { RollbackDocument } from "../documents/rollback-document.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { isSettled, withoutReady } from "../documents/status-predicates.ts";
 
 /** The ids of a stack's own objects that are not ready. `undefined` while a change is held or refused. */
 export function listUnreadyIfApplied(status: StackStatus): readonly string[] | undefined {

@@ -13,11 +13,11 @@ import {
 import { isBuiltInKind, podTemplateOrPodOf } from "../../model/object/kind-family.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { isPlainJob } from "../../plan/desired/job-result.ts";
-import { findLastGood } from "../../plan/inventory/rollout-history.ts";
 import { findConfigReferences } from "../../rollout/references/config-references.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import { parseVersion } from "../../rollout/versions/version.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { findLastGood } from "../../state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 /** The hooks and Jobs that may change data. Equal digests do the same work, and `undefined` equals nothing. */
 export type Tasks = ReadonlyMap<ObjectKey, string | undefined>;

@@ -1,12 +1,12 @@
 import { dequal } from "dequal";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
-import type { RollbackStatus } from "../documents/incident-status.ts";
+import type { RollbackStatus } from "../../state/status/incident-status.ts";
 import {
   changedSecretsField,
   isGoodRollout,
   type RolloutRecord,
-} from "../documents/rollout-record.ts";
+} from "../../state/status/rollout-record.ts";
 import type { RolloutChanges, RolloutProgress } from "./observation.ts";
 
 /** The maximum number of versions, and of held objects, in one record. */

@@ -1,8 +1,8 @@
 import { listCommitsOf } from "../../changes/authors.ts";
-import type { StoredRollback } from "../../plan/inventory/stored-rollback.ts";
-import { blamedCommit, recordedCommit } from "../documents/named-commit.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import type { StoredRollback } from "../../state/records/stored-rollback.ts";
+import { blamedCommit, recordedCommit } from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 
 type Records = readonly RolloutRecord[];
 

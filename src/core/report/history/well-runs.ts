@@ -2,7 +2,7 @@ import { appliedDigestOf } from "../../manifests/inputs/render-digest.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { Plan } from "../../plan/model/plan.ts";
 import { hasClaim, hasNeverRolledOut } from "../../plan/policy/claimed-data.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 const WELL_RUNS_MAX = 20;
 

@@ -3,10 +3,10 @@ import { capitalize } from "../../model/base/sentences.ts";
 import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import type { DeclinedStatus, PullRequestStatus } from "../documents/status-document.ts";
+import type { DeclinedStatus, PullRequestStatus } from "../../state/status/status-document.ts";
+import type { ObjectNamer } from "../../state/wording/objects.ts";
 import { valueText } from "./drift.ts";
 import { markdownCode } from "./markdown.ts";
-import type { ObjectNamer } from "./objects.ts";
 
 /** Why a live value is not adopted, and what the user can do. One sentence without a full stop. */
 export function explainUnadopted(reason: UnadoptedReason): string {

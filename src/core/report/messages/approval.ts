@@ -1,14 +1,14 @@
-import type { StackAction } from "../documents/actions.ts";
+import type { StackAction } from "../../state/status/actions.ts";
 import {
   type ChangedStack,
   changeOf,
   changingCommit,
   describeCommit,
   findChange,
-} from "../documents/named-commit.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { StackChange } from "../documents/stack-change.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+} from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { StackChange } from "../../state/status/stack-change.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 
 const COMMITS_MAX = 50;
 

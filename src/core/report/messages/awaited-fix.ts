@@ -1,8 +1,8 @@
 import { listText, shortCommit } from "../../model/base/text.ts";
-import { changingCommit } from "../documents/named-commit.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+import { changingCommit } from "../../state/status/named-commit.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
 import { markdownCode } from "./markdown.ts";
-import { createObjectNamer } from "./objects.ts";
 
 const NAMES_MAX = 3;
 

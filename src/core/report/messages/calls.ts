@@ -1,8 +1,8 @@
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
 import { describeOrigin, isInferred } from "../../rollout/graph/model/origin.ts";
-import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
-import type { ObjectNamer } from "./objects.ts";
+import type { BlockerStatus, ObjectStatus } from "../../state/status/status-document.ts";
+import type { ObjectNamer } from "../../state/wording/objects.ts";
 
 /** Where the order of a wait comes from, and how to drop it. `undefined` unless it is inferred. */
 export function explainInferredWait(blocker: BlockerStatus): string | undefined {

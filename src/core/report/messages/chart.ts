@@ -1,4 +1,4 @@
-import type { ChartStatus } from "../documents/status-document.ts";
+import type { ChartStatus } from "../../state/status/status-document.ts";
 
 /** Describes a chart from a Helm or OCI repository: `podinfo 6.5.0 from https://charts.example, following 6.x`. */
 export function describeChart({ repository, name, version, range, pending }: ChartStatus): string {

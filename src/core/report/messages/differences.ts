@@ -1,8 +1,8 @@
 import { readablePath } from "../../model/object/pointer.ts";
+import { driftIdentity } from "../../state/status/drift-entries.ts";
+import type { DriftStatus, StackStatus } from "../../state/status/status-document.ts";
+import { isOpenDrift } from "../../state/status/status-predicates.ts";
 import type { Difference, StackDifferences } from "../documents/difference.ts";
-import { driftIdentity } from "../documents/drift-entries.ts";
-import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
-import { isOpenDrift } from "../documents/status-predicates.ts";
 import { explainCertainty, explainDriftWithValues } from "./drift.ts";
 import { explainOutcome } from "./outcomes.ts";
 

@@ -1,10 +1,9 @@
 import { isScaledToZero, REPLICAS_PATH } from "../../drift/drift.ts";
-import { joinSentences } from "../../model/base/sentences.ts";
-import { countText, listText } from "../../model/base/text.ts";
+import { listText } from "../../model/base/text.ts";
+import type { RedactedValue } from "../../model/masking/redaction.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { isRevertDelayed, isSetByAgent } from "../documents/drift-entries.ts";
-import type { RedactedValue } from "../documents/redaction.ts";
-import type { DriftStatus, FightStatus, ObjectStatus } from "../documents/status-document.ts";
+import { isRevertDelayed, isSetByAgent } from "../../state/status/drift-entries.ts";
+import type { DriftStatus, ObjectStatus } from "../../state/status/status-document.ts";
 
 /** Display text for each drift action. An action that is not listed is shown as it is. */
 const ACTION_TEXTS: ReadonlyMap<string, string> = new Map([
@@ -189,46 +188,8 @@ export function explainDriftWithoutValues(drift: DriftStatus): string {
   return `${user === undefined ? who : userWithTool(user, manager)} ${kind} ${readablePath(path)}`;
 }
 
-/**
- * Describes a fight: `k9s and kubectl changed spec.replicas 7 times. Further reverts are
- * rate-limited`.
- */
-export function explainFight(
-  fight: Pick<
-    FightStatus,
-    "path" | "managers" | "count" | "contested" | "stopped" | "state" | "left"
-  >,
-): string {
-  const who = fight.managers.join(" and ") || "an unknown field manager";
-  const what = fight.path === "" ? "the whole object" : readablePath(fight.path);
-  return joinSentences([
-    `${who} changed ${what} ${countText(fight.count, "time")}`,
-    explainFightState(fight),
-  ]);
-}
-
 /** Precedes each entry of `FightStatus.allow`. */
 export const ALLOW_HINT = "to accept these changes, add to ownership.allow: ";
-
-/** Describes whether and how reverts continue. */
-export function explainFightState(
-  fight: Pick<FightStatus, "contested" | "stopped" | "state" | "left">,
-): string {
-  // Older Lockstep versions stored a fight without `state`.
-  const activeState = fight.contested ? "contested" : "uncontested";
-  const state = fight.state ?? (fight.stopped === true ? "stopped" : activeState);
-  if (state !== "left") return FIGHT_STATE_TEXTS[state];
-  return `no longer reverted: ${fight.left ?? "it is left unchanged"}`;
-}
-
-const FIGHT_STATE_TEXTS = {
-  "in-budget": "reverted each time",
-  contested: "further reverts are rate-limited",
-  stopped: "reverts are paused until the changes stop",
-  quiet: "contested earlier, unchanged since",
-  again: "contested earlier, since then reverted within the budget",
-  uncontested: "not contested now",
-};
 
 /** The maximum number of paths that one sentence names. */
 const PATHS_MAX = 5;

@@ -1,70 +1,13 @@
 import type { Warning } from "../../manifests/manifest.ts";
-import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.ts";
-import type { Problem } from "../../model/base/problem.ts";
+import { adviseOnError } from "../../model/base/error-advice.ts";
 import { capitalize, joinSentences } from "../../model/base/sentences.ts";
 import { countText, shortCommit, withoutTrailing } from "../../model/base/text.ts";
-import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
+import type { ErrorStatus, LeftOutStatus } from "../../state/status/status-document.ts";
 import {
   describeMissingPermissions,
   isDeniedToServiceAccount,
   isMissingPermission,
 } from "./permissions.ts";
-
-/**
- * Formats a validation error so that editors can link to its location:
- * `shop/web.yaml:12:5: what; expected …`.
- */
-export function describeValidationError({ where, what, expected, isSuggestion }: Problem): string {
-  const hint = isSuggestion ? `; ${expected}` : `; expected ${expected}`;
-  return `${where === "" ? "" : `${where}: `}${what}${expected === "" ? "" : hint}`;
-}
-
-/**
- * Advice for each error code. Where the advice depends on the case, the entry is empty and the
- * error's own message must give it.
- */
-const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
-  conflict: "Lockstep will retry",
-  throttled: "Lockstep will retry after a delay",
-  unreachable: "check the address and the network. Lockstep will retry",
-  "timed-out": "check the address and the network. Lockstep will retry",
-  "unknown-kind": "install the CRD of this kind or add it to the repository",
-  "missing-namespace":
-    "add the Namespace to Git or create it. For the stack's own namespace, set createNamespace",
-  terminating: "Lockstep will retry when the deletion completes",
-  "webhook-failed": "check the webhook's Service. Lockstep will retry",
-  unauthorized: "configure valid credentials, or renew expired ones",
-  "no-lease": "Lockstep will retry",
-  "no-cluster": "",
-  "cluster-too-old": "upgrade the cluster, or select another one",
-  "no-such-stack":
-    "select the right cluster with --context or cluster.context, or sync the stack first",
-  "wrong-cluster": "",
-  "not-ours": "",
-  "damaged-state": "",
-  "state-refused": "",
-  forbidden: "grant the account this permission",
-  invalid: "correct the manifest in Git",
-  immutable: "to keep the object as it is, put its live value in Git",
-  "too-large": "reduce its size",
-  quota: "raise the quota or reduce usage. Lockstep will retry",
-  "not-found": "",
-  "no-such-branch": "check source.branch in the configuration, or --ref",
-  "no-such-tag": "push the tag, or correct source.tag or source.semver",
-  "host-key-rejected": "",
-  "unverified-commit": "push a commit or an artifact signed by a trusted key",
-  "cannot-verify": "",
-  "program-missing": "",
-  unsupported: "",
-  "lost-commit": "push that commit again or sync a newer one",
-  "behind-cluster": "",
-  "held-by-parent":
-    "it continues when its parent does. If this lasts, see the parent's status or ask its team",
-  "lost-race": "Lockstep will retry",
-  "push-refused": "",
-  "no-signature": "",
-  "no-work-folder": "set agent.workDir to a writable directory",
-};
 
 /**
  * Formats a stack's API and Git errors, one line each. RBAC denials get one line per user.
@@ -174,15 +117,6 @@ export function explainFailedRequests(refusals: readonly ErrorStatus[]): string 
 function mentions(text: string, id: string): boolean {
   const parts = text.split(id).slice(1);
   return parts.some((after) => !/^[\w/-]|^\.\w/.test(after));
-}
-
-/** The clause that ends the message of an error with this code. It may be empty. */
-export function adviseOnError(code: string): string {
-  return hasAdvice(code) ? ADVICE[code] : "";
-}
-
-function hasAdvice(code: string): code is keyof typeof ADVICE {
-  return Object.hasOwn(ADVICE, code);
 }
 
 /** Explains the effect of a last-applied commit that cannot be fetched, and what to do. */

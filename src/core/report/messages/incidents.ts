@@ -2,26 +2,26 @@ import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
 import { countText, durationText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
-import { describeAction, describeActor } from "../documents/actions.ts";
-import { type ChildrenStatus, HOLDS, type Hold } from "../documents/children-status.ts";
+import { describeAction, describeActor } from "../../state/status/actions.ts";
+import { type ChildrenStatus, HOLDS, type Hold } from "../../state/status/children-status.ts";
 import {
   type HotfixStatus,
   isCauseHotfixed,
   type RollbackStatus,
   type WindowHoldStatus,
-} from "../documents/incident-status.ts";
-import type { FaultStatus } from "../documents/judgement.ts";
-import { type ChangedStack, nameChange } from "../documents/named-commit.ts";
-import { OTHER_TEAM, stackText } from "../documents/other-team.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { isTipRejected, withoutReady } from "../documents/status-predicates.ts";
+} from "../../state/status/incident-status.ts";
+import type { FaultStatus } from "../../state/status/judgement.ts";
+import { type ChangedStack, nameChange } from "../../state/status/named-commit.ts";
+import { OTHER_TEAM, stackText } from "../../state/status/other-team.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { isTipRejected, withoutReady } from "../../state/status/status-predicates.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
 import {
   explainUndone,
   findWaitingCommit,
   isFixHeldByWindow,
   nameAwaitedFix,
 } from "./awaited-fix.ts";
-import { createObjectNamer } from "./objects.ts";
 
 interface CodePart {
   readonly code: string;

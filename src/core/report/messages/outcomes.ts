@@ -1,19 +1,17 @@
-import { protectionsWithKey } from "../../catalogue/protections/matching.ts";
 import { countText } from "../../model/base/text.ts";
-import { parseTime, timeText } from "../../model/base/time.ts";
+import { explainSkip } from "../../plan/model/skip.ts";
 import { wordsOf } from "../../rollout/messages/message.ts";
 import type {
   DriftStatus,
   ObjectStatus,
   OrphanStatus,
   RestartStatus,
-  SkipStatus,
   StackStatus,
-} from "../documents/status-document.ts";
+} from "../../state/status/status-document.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
 import { explainHeld } from "./blockers.ts";
 import { explainAction } from "./drift.ts";
 import { describeApiError } from "./errors.ts";
-import { createObjectNamer } from "./objects.ts";
 
 /** Explains what Lockstep will do about present drift, or why it will do nothing. */
 export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
@@ -143,16 +141,4 @@ function explainOrphanAction(
 /** Describes a restart: `restarted 2 consumers because Secret/shop/db changed`. */
 export function explainRestart({ source, consumers }: RestartStatus): string {
   return `restarted ${countText(consumers.length, "consumer")} because ${source} changed`;
-}
-
-/**
- * Describes a skip: `no changes are applied until 2030-01-31 18:00 UTC (label …, set by
- * kubectl-label)`. An invalid `until` is left out, because it does not end the skip.
- */
-export function explainSkip(skip: Pick<SkipStatus, "label" | "by" | "until">): string {
-  const { label, by, until } = skip;
-  const who = by === "" ? "" : `, set by ${by}`;
-  const end = parseTime(until) === undefined ? "" : ` until ${timeText(until)}`;
-  const skipKind = protectionsWithKey(label).length === 0 ? "label" : "protection";
-  return `no changes are applied${end} (${skipKind} ${label}${who})`;
 }

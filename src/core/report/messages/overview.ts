@@ -1,21 +1,23 @@
+import { describeValidationError } from "../../model/base/problem.ts";
 import { countText, truncate } from "../../model/base/text.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import {
   findLastingFault,
   isOpenDrift,
   isSettled,
   isTipRejected,
   withoutReady,
-} from "../documents/status-predicates.ts";
-import { assess, type StackVerdict } from "../verdict/assessment.ts";
-import type { StackGroup } from "../verdict/effects.ts";
-import { findRequiredAction, reasonOfError } from "../verdict/reasons.ts";
-import type { ListedStack } from "../verdict/triage.ts";
-import { explainCause, explainHeld } from "./blockers.ts";
-import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
+} from "../../state/status/status-predicates.ts";
+import { assess, type StackVerdict } from "../../state/verdict/assessment.ts";
+import type { StackGroup } from "../../state/verdict/effects.ts";
+import { findRequiredAction, reasonOfError } from "../../state/verdict/reasons.ts";
+import type { ListedStack } from "../../state/verdict/triage.ts";
+import { explainCheck, findFailedCheck, findHoldingCheck } from "../../state/wording/checks.ts";
+import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "../../state/wording/objects.ts";
+import { explainCause } from "../../state/wording/stalls.ts";
+import { explainHeld } from "./blockers.ts";
 import { explainDriftWithValues } from "./drift.ts";
-import { describeApiError, describeValidationError } from "./errors.ts";
-import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
+import { describeApiError } from "./errors.ts";
 import { explainOrphan } from "./outcomes.ts";
 import { explainPromotion } from "./promotion.ts";
 import { describeState } from "./stack-state.ts";

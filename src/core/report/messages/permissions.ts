@@ -1,5 +1,5 @@
 import { type Denial, findMissingRule, parseDenial } from "../../model/base/denial.ts";
-import type { ErrorStatus } from "../documents/status-document.ts";
+import type { ErrorStatus } from "../../state/status/status-document.ts";
 
 type RequestError = Pick<ErrorStatus, "message" | "tenant">;
 

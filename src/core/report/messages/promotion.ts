@@ -1,8 +1,8 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
+import type { PromotionStatus } from "../../state/status/status-document.ts";
 import type { Change } from "../documents/notification.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
-import type { PromotionStatus } from "../documents/status-document.ts";
 import { markdownCode } from "./markdown.ts";
 import { describeVersionChange } from "./rollouts.ts";
 

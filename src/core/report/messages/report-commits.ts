@@ -1,8 +1,13 @@
 import { invariant } from "../../model/base/invariant.ts";
 import { compareUtf16, countText, truncate } from "../../model/base/text.ts";
 import { readablePath } from "../../model/object/pointer.ts";
-import { findDriftTime, groupEdits, type ReportEdit } from "../documents/drift-entries.ts";
-import type { DriftReport, ReportEntry } from "../documents/drift-report.ts";
+import { findDriftTime } from "../../state/status/drift-entries.ts";
+import {
+  type DriftReport,
+  groupEdits,
+  type ReportEdit,
+  type ReportEntry,
+} from "../documents/drift-report.ts";
 import { userWithTool } from "./drift.ts";
 import { sanitizeForCommitMessage } from "./markdown.ts";
 

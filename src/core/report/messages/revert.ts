@@ -1,7 +1,7 @@
 import { countText, listText, shortCommit } from "../../model/base/text.ts";
-import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
-import { nameCandidates } from "../documents/named-commit.ts";
-import type { CommitSummary } from "../documents/stack-change.ts";
+import type { UnresolvedFailure } from "../../state/records/stored-failure.ts";
+import { nameCandidates } from "../../state/status/named-commit.ts";
+import type { CommitSummary } from "../../state/status/stack-change.ts";
 import {
   markdownCode,
   markdownRow,

@@ -1,7 +1,7 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
-import { headlineOf, nameRollout } from "../documents/named-commit.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { headlineOf, nameRollout } from "../../state/status/named-commit.ts";
+import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 
 /** `failed`, `rollback in progress`, and so on. */
 export function describeOutcome({ failedLate, outcome, trigger }: RolloutRecord): string {

@@ -3,9 +3,9 @@ import { countText } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
-import { countOnHold } from "../documents/children-status.ts";
-import { nameChange, nameFailingChange, nameOwnChange } from "../documents/named-commit.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { countOnHold } from "../../state/status/children-status.ts";
+import { nameChange, nameFailingChange, nameOwnChange } from "../../state/status/named-commit.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import {
   findCondition,
   findContestedId,
@@ -17,12 +17,14 @@ import {
   isStackOff,
   isTipRejected,
   withoutReady,
-} from "../documents/status-predicates.ts";
-import { assess, type StackVerdict } from "../verdict/assessment.ts";
-import { EFFECTS } from "../verdict/effects.ts";
-import { isRecovering, isStalled } from "../verdict/stuck-objects.ts";
-import { nameFailure } from "./blockers.ts";
-import { explainCheck, findFailedCheck, findHoldingCheck } from "./checks.ts";
+} from "../../state/status/status-predicates.ts";
+import { assess, type StackVerdict } from "../../state/verdict/assessment.ts";
+import { EFFECTS } from "../../state/verdict/effects.ts";
+import { isRecovering, isStalled } from "../../state/verdict/stuck-objects.ts";
+import { explainCheck, findFailedCheck, findHoldingCheck } from "../../state/wording/checks.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
+import { nameFailure } from "../../state/wording/stalls.ts";
+import { findState, STATE_NAMES } from "../../state/wording/state-names.ts";
 import { explainFailedRequests } from "./errors.ts";
 import {
   explainApproval,
@@ -31,8 +33,6 @@ import {
   hotfixCountText,
   onHoldCountsSuffix,
 } from "./incidents.ts";
-import { createObjectNamer } from "./objects.ts";
-import { findState, STATE_NAMES } from "./state-names.ts";
 
 export interface StateSummary {
   readonly text: string;

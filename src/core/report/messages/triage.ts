@@ -1,6 +1,6 @@
 import { countText, listText } from "../../model/base/text.ts";
-import type { Need } from "../verdict/concerns.ts";
-import type { Triaged } from "../verdict/triage.ts";
+import type { Need } from "../../state/verdict/concerns.ts";
+import type { Triaged } from "../../state/verdict/triage.ts";
 import { listIncidentNotes, noteText } from "./incidents.ts";
 import { describeStack } from "./overview.ts";
 

@@ -5,7 +5,7 @@ import {
 import { type Manifest } from "../../manifests/manifest.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type DesiredState } from "../../plan/model/snapshot.ts";
+import { type DesiredState } from "../../revisions/desired-state.ts";
 
 /**
  * Compares a pull request (`after`) with the active revision (`before`). Both are rendered with

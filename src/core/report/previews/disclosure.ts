@@ -8,18 +8,17 @@ import { type OrphanPlan } from "../../plan/model/plan.ts";
 import { type Snapshot } from "../../plan/model/snapshot.ts";
 import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
-import { diffFields } from "../diff/fields.ts";
-import { type PredictedFailure, type Review, reviewPlan } from "../diff/review.ts";
 import {
   type BlockerStatus,
   type ObjectStatus,
   type StackStatus,
-} from "../documents/status-document.ts";
+} from "../../state/status/status-document.ts";
+import { diffFields } from "../diff/fields.ts";
+import { type PredictedFailure, type Review, reviewPlan } from "../diff/review.ts";
 import { markdownCode } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 import { indexStatuses } from "../status/object-statuses.ts";
-import type { PullRequestComparison } from "./comparison.ts";
-import { stableBody } from "./comparison.ts";
+import { type PullRequestComparison, stableBody } from "./comparison.ts";
 
 const WITHHELD_NOTICE =
   "the details are withheld, because they may quote secrets or objects outside the stack; run lockstep plan --ref to see them";

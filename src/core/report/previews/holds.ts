@@ -1,6 +1,6 @@
+import { declaresChildren, mayExchangeChildren } from "../../children/settings/names.ts";
+import { type StackTree } from "../../children/tree.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
-import { mayExchangeChildren } from "../../config/children/names.ts";
-import { declaresChildren, type StackTree } from "../../config/children/tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { markdownCode } from "../messages/markdown.ts";
 

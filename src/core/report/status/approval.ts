@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../config/agent-config.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { listFailedHooks } from "../documents/status-predicates.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { listFailedHooks } from "../../state/status/status-predicates.ts";
 
 /**
  * Says what a manual stack waits for between syncs. A stack that is in sync needs no sync. One that is only

@@ -41,12 +41,14 @@ import type { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskCredentials } from "../../model/base/masking.ts";
+import { redactPath, redactValue } from "../../model/masking/redaction.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { modeOf } from "../../plan/model/mode.ts";
 import type { StackRules } from "../../plan/model/snapshot.ts";
+import { isSetByAgent } from "../../state/status/drift-entries.ts";
 import type {
   Blame,
   FieldBlame,
@@ -54,8 +56,6 @@ import type {
   SubresourceBlame,
   UnownedBlame,
 } from "../documents/blame.ts";
-import { isSetByAgent } from "../documents/drift-entries.ts";
-import { redactPath, redactValue } from "../documents/redaction.ts";
 
 /** The object as Git defines it. */
 interface GitState {

@@ -1,6 +1,6 @@
 import { objectKey } from "../../model/object/object-id.ts";
 import type { Edge } from "../../rollout/graph/model/edge.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 
 /** Lists each workload's inferred edges in a plan. A stored status has only those that hold something. */
 export function withCalls(plan: StackStatus, edges: readonly Edge[] | undefined): StackStatus {

@@ -4,11 +4,11 @@ import {
   type ChildrenStatus,
   type Hold,
   LISTED_CHILDREN_MAX,
-} from "../documents/children-status.ts";
-import { isPinned } from "../documents/holds.ts";
-import type { StackStatus } from "../documents/status-document.ts";
+} from "../../state/status/children-status.ts";
+import { isPinned } from "../../state/status/holds.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { assess, withVerdict } from "../../state/verdict/assessment.ts";
 import { explainUnreadTip } from "../messages/errors.ts";
-import { assess, withVerdict } from "../verdict/assessment.ts";
 
 /** The part of a child's status that its parent's status depends on. */
 export interface ChildState {

@@ -1,5 +1,5 @@
 import type { PlannedDrift } from "../../plan/model/plan.ts";
-import type { DriftStatus, StackStatus } from "../documents/status-document.ts";
+import type { DriftStatus, StackStatus } from "../../state/status/status-document.ts";
 import { type DriftMasks, describePlannedDrift } from "../entries/planned-drift.ts";
 
 /** The objects that people made outside Git, as one pass saw them. */

@@ -1,4 +1,4 @@
-import type { StackStatus } from "../documents/status-document.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 
 /** The status of a stack before its first pass. See `stackSchema` for the fields. */
 export function emptyStatus(name: string): StackStatus {

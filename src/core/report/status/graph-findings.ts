@@ -1,7 +1,7 @@
 import { explainProblem } from "../../model/base/problem.ts";
 import { type GraphFinding, isInvalidInput } from "../../plan/stacks/graph/finding.ts";
-import type { StackStatus } from "../documents/status-document.ts";
-import { withVerdict } from "../verdict/assessment.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { withVerdict } from "../../state/verdict/assessment.ts";
 
 /**
  * Adds to the plans of several stacks the findings that no single plan has: duplicates as errors,

@@ -1,5 +1,5 @@
-import type { StackStatus } from "../documents/status-document.ts";
-import { assess } from "../verdict/assessment.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
+import { assess } from "../../state/verdict/assessment.ts";
 
 /** The metric values that are derived from a stack's status. */
 export interface StatusHealth {

@@ -6,7 +6,7 @@ import {
   fieldKey,
   isResolvedDrift,
   withoutRevertTime,
-} from "../documents/drift-entries.ts";
+} from "../../state/status/drift-entries.ts";
 import {
   type BlockerStatus,
   type ConditionStatus,
@@ -14,7 +14,7 @@ import {
   type FightStatus,
   type ObjectStatus,
   type StackStatus,
-} from "../documents/status-document.ts";
+} from "../../state/status/status-document.ts";
 
 /** A blocker with its `since` from the previous status. `now` is RFC 3339. */
 export function toBlockerStatus(

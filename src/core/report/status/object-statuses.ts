@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { findDifferingIndexes, once } from "../../model/base/memoize.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { ObjectPlan } from "../../plan/model/plan.ts";
-import type { ObjectStatus } from "../documents/status-document.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 
 export interface ObjectSummary {
   readonly objects: readonly ObjectStatus[];

@@ -2,7 +2,7 @@ import type { Memos } from "../../model/base/memoize.ts";
 import { parseObjectId } from "../../model/object/object-id.ts";
 import type { VersionPaths } from "../../rollout/graph/declared-version.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
-import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import { groupPods } from "../inspection.ts";
 
 /** Their pods come and go, and a failed one stays, so they say nothing about what is serving. */

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { truncate } from "../../model/base/text.ts";
 import { parseJson } from "../../model/object/json.ts";
-import type { ErrorStatus, StackStatus } from "../documents/status-document.ts";
-import { withVerdict } from "../verdict/assessment.ts";
+import type { ErrorStatus, StackStatus } from "../../state/status/status-document.ts";
+import { withVerdict } from "../../state/verdict/assessment.ts";
 
 /** Above either count, the first error stands for all stacks of the Lease, which keeps it small. */
 const STACKS_MAX = 200;

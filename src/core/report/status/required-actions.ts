@@ -1,4 +1,4 @@
-import type { ConditionStatus, ObjectStatus } from "../documents/status-document.ts";
+import type { ConditionStatus, ObjectStatus } from "../../state/status/status-document.ts";
 
 /** The conditions that require user action and that the object's previous status did not have. */
 export function findNewRequiredActions(

@@ -2,8 +2,12 @@ import { objectKey } from "../../model/object/object-id.ts";
 import type { OutgoingEdge } from "../../plan/stacks/graph/stack-order.ts";
 import { isReversible } from "../../rollout/graph/model/edge.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
-import { HELD_STACK_PREFIX } from "../documents/rollout-record.ts";
-import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
+import { HELD_STACK_PREFIX } from "../../state/status/rollout-record.ts";
+import type {
+  BlockerStatus,
+  ObjectStatus,
+  StackStatus,
+} from "../../state/status/status-document.ts";
 
 /**
  * Reverses the waits between stacks that go back together. In a sync they learn that from each other, but

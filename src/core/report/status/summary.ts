@@ -3,7 +3,7 @@ import { isAnyDigestSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { SkippedInput } from "../../manifests/manifest.ts";
 import { withMissingRule } from "../../model/base/denial.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
+import { isJsonEqual } from "../../model/object/json.ts";
 import { mayDeclareVersion } from "../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey, parseObjectId } from "../../model/object/object-id.ts";
 import { NO_SELF_HEAL } from "../../plan/model/mode.ts";
@@ -16,11 +16,11 @@ import {
   type Plan,
   type PlannedDrift,
 } from "../../plan/model/plan.ts";
-import { CONFLICTS_MAX, type WriteError } from "../../plan/model/snapshot.ts";
+import { CONFLICTS_MAX } from "../../plan/model/snapshot.ts";
+import type { StepResult } from "../../plan/model/step-result.ts";
 import { because } from "../../rollout/messages/message.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
-import { diffManifests } from "../diff/change.ts";
-import { driftIdentity, isResolvedDrift } from "../documents/drift-entries.ts";
+import { driftIdentity, isResolvedDrift } from "../../state/status/drift-entries.ts";
 import type {
   DeclinedStatus,
   DriftStatus,
@@ -33,11 +33,12 @@ import type {
   RestartStatus,
   StackStatus,
   SuspensionStatus,
-} from "../documents/status-document.ts";
-import { isOpenDrift } from "../documents/status-predicates.ts";
+} from "../../state/status/status-document.ts";
+import { isOpenDrift } from "../../state/status/status-predicates.ts";
+import { withVerdict } from "../../state/verdict/assessment.ts";
+import { diffManifests } from "../diff/change.ts";
 import { type DriftMasks, describePlannedDrift } from "../entries/planned-drift.ts";
 import { describeSkippedFiles } from "../entries/skipped-files.ts";
-import { withVerdict } from "../verdict/assessment.ts";
 import { type CreatedScan, describeCreated } from "./created.ts";
 import {
   addRevertProgress,
@@ -48,17 +49,6 @@ import {
   withLastFailure,
 } from "./history.ts";
 import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
-
-/** The result of an object's step. */
-export type StepResult =
-  /** `object` is the server's response to a write. */
-  | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
-  | { readonly kind: "conflict"; readonly isOwnershipTransferred?: boolean }
-  | {
-      readonly kind: "refused";
-      readonly error: WriteError;
-      readonly isOwnershipTransferred?: boolean;
-    };
 
 export interface PassSummaryInput extends DriftMasks {
   readonly plan: Plan;

@@ -1,5 +1,5 @@
 import type { StackConfig } from "../../config/agent-config.ts";
-import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
+import type { StackStatus, SuspensionStatus } from "../../state/status/status-document.ts";
 import { approverOf } from "./approval.ts";
 
 /**

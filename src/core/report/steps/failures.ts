@@ -1,13 +1,13 @@
-import type { StackStatus } from "../documents/status-document.ts";
+import type { StackStatus } from "../../state/status/status-document.ts";
 import {
   listAwaitedDependents,
   listFailedHooks,
   withoutReady,
-} from "../documents/status-predicates.ts";
+} from "../../state/status/status-predicates.ts";
+import { isUpAgain } from "../../state/verdict/concerns.ts";
+import { isStalled } from "../../state/verdict/stuck-objects.ts";
 import { nameAwaitedFix } from "../messages/awaited-fix.ts";
 import { type NoteParts, noteText } from "../messages/incidents.ts";
-import { isUpAgain } from "../verdict/concerns.ts";
-import { isStalled } from "../verdict/stuck-objects.ts";
 import { type Advice, withCommand } from "./advice.ts";
 import { adviseOnFix, findRepair } from "./repairs.ts";
 

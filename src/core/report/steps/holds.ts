@@ -2,21 +2,21 @@ import { parseObjectId } from "../../model/object/object-id.ts";
 import { isInferred } from "../../rollout/graph/model/origin.ts";
 import { REASONS } from "../../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
-import { findConfirmation } from "../documents/actions.ts";
-import { OTHER_TEAM } from "../documents/other-team.ts";
-import type { BlockerStatus, StackStatus } from "../documents/status-document.ts";
+import { findConfirmation } from "../../state/status/actions.ts";
+import { OTHER_TEAM } from "../../state/status/other-team.ts";
+import type { BlockerStatus, StackStatus } from "../../state/status/status-document.ts";
 import {
   findContestedId,
   hasSkippedChange,
   isOpenDrift,
   isTipRejected,
   withoutReady,
-} from "../documents/status-predicates.ts";
+} from "../../state/status/status-predicates.ts";
+import { selectRelevantDrift } from "../../state/verdict/concerns.ts";
+import { isStalled } from "../../state/verdict/stuck-objects.ts";
+import { createObjectNamer } from "../../state/wording/objects.ts";
 import { droppingAnnotation } from "../messages/calls.ts";
 import { approveCommand, findOpenApproval, type NoteParts } from "../messages/incidents.ts";
-import { createObjectNamer } from "../messages/objects.ts";
-import { selectRelevantDrift } from "../verdict/concerns.ts";
-import { isStalled } from "../verdict/stuck-objects.ts";
 import { type Advice, joinAdvice, withCommand } from "./advice.ts";
 import { asClause } from "./repairs.ts";
 

@@ -2,7 +2,7 @@ import { parseObjectId } from "../../model/object/object-id.ts";
 import { START_ERRORS } from "../../rollout/pods/containers.ts";
 import { hasCode, type StallCode } from "../../rollout/stall-codes.ts";
 import { STALL_REASONS } from "../../rollout/stall-reasons.ts";
-import type { ObjectStatus } from "../documents/status-document.ts";
+import type { ObjectStatus } from "../../state/status/status-document.ts";
 import type { NoteParts } from "../messages/incidents.ts";
 import { withCommand } from "./advice.ts";
 

@@ -2,13 +2,13 @@ import { countText } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import type { DisruptionStatus } from "../../report/documents/judgement.ts";
 import { allowsCleanExits } from "../pods/clean-exits.ts";
 import { describeExit } from "../pods/containers.ts";
 import { findAllOwnedPods, isPodFinished } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { findFatalExit } from "./ended-pods.ts";
 import { isLongRunning, listRuns, listWorkloads, readinessChangeMsOf } from "./runs.ts";
+import type { DisruptionStatus } from "./status.ts";
 import { LONG_RUN_MS } from "./streak.ts";
 
 /** The restarts of one container, or one eviction. */

@@ -1,12 +1,12 @@
 import { parseTime } from "../../model/base/time.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt, idOf, uidOf } from "../../model/object/live-object.ts";
-import type { OutageStatus } from "../../report/documents/judgement.ts";
 import { allowsCleanExits, isResting } from "../pods/clean-exits.ts";
 import { type ContainerState, listContainers, START_ERRORS } from "../pods/containers.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus } from "../status-fields.ts";
 import { listCurrentPods, readinessChangeMsOf } from "./runs.ts";
+import type { OutageStatus } from "./status.ts";
 import type { CrashLog, OpenStreak } from "./streak.ts";
 
 /** The kubelet reports an exit up to this long after it has started the next run. */

@@ -1,10 +1,10 @@
 import { boundsOf, pausePeriod, runPeriod } from "../../model/base/period.ts";
 import { settingDurationText } from "../../model/base/text.ts";
 import { formatTime, timeText } from "../../model/base/time.ts";
-import type { OutageStatus } from "../../report/documents/judgement.ts";
 import { formatCause } from "../stall-reasons.ts";
 import { failed, type Verdict } from "../verdict.ts";
 import { type Lapse, lastLapseOf } from "./lapses.ts";
+import type { OutageStatus } from "./status.ts";
 import type { OpenStreak } from "./streak.ts";
 
 /** The `reason` of a stall whose pods were ready, and fail their readiness probe. */

@@ -1,6 +1,5 @@
 import { durationText } from "../../model/base/text.ts";
 import { formatTime, parseTime } from "../../model/base/time.ts";
-import type { CrashStatus } from "../../report/documents/judgement.ts";
 import { allowsCleanExits } from "../pods/clean-exits.ts";
 import { describeExit } from "../pods/containers.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
@@ -8,6 +7,7 @@ import { formatCause } from "../stall-reasons.ts";
 import { failed, type StallCause, type Verdict } from "../verdict.ts";
 import { type EndedPod, listEndedPods } from "./ended-pods.ts";
 import { type ContainerRuns, identifyTemplate, listRuns } from "./runs.ts";
+import type { CrashStatus } from "./status.ts";
 
 /** This many crashes in a row are a loop. */
 export const LOOP_CRASHES = 3;

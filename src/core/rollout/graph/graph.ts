@@ -1,4 +1,3 @@
-import { findHookEdges, orderHooks } from "../../manifests/hooks/order.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Problem } from "../../model/base/problem.ts";
@@ -8,6 +7,7 @@ import { findMeantWorkloads, warnOfDroppedEdges } from "./annotations/service-ta
 import { indexAssociations } from "./associations/association-index.ts";
 import { findCalls, listTierEdges, resolveCalls } from "./calls/calls.ts";
 import { findEdges } from "./edges.ts";
+import { findHookEdges, orderHooks } from "./hooks/order.ts";
 import { type GraphInput, indexManifests } from "./input.ts";
 import { type Calls, type Edge, type EdgeIds, type Graph, mergeEdges } from "./model/edge.ts";
 import { Findings, type ObjectProblem } from "./model/findings.ts";

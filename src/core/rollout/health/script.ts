@@ -1,11 +1,17 @@
 // Source: util/lua/lua.go and gitops-engine/pkg/sync/sync_context.go in github.com/argoproj/argo-cd.
 
-import type { HealthScript } from "../../config/surroundings/model.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, parseKind } from "../../model/object/object-id.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
+
+/** A health check of `argocd-cm`. */
+export interface HealthScript {
+  /** `group/Kind`, a core kind, or a glob for them. */
+  readonly pattern: string;
+  readonly lua: string;
+}
 
 /** What a health script returned, or why it failed. A field that it did not set is empty. */
 export type ScriptResult =

@@ -1,9 +1,9 @@
+import { findFieldOwners } from "../../drift/ownership/field-owners.ts";
 import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import { CONTROL_PREFIXES } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import { type JsonObject, mergeAt, objectAt, textAt } from "../../model/object/json.ts";
-import { findFieldOwners } from "../../plan/inventory/membership.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
 /** What a workload's annotations record about one Secret or ConfigMap (a "source"). */

@@ -9,7 +9,7 @@ import {
   objectAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { seededRandom } from "../../../property/simulation/random.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findAdoptableDrifts } from "../../../../src/agent/operations/preview.ts";
 import { planAdoption } from "../../../../src/core/drift/adopt/plan.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { addressIn, deployment, service } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";

@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
 } from "../../../../src/core/model/object/json.ts";
-import { type ObjectDiff } from "../../../../src/core/report/documents/status-document.ts";
+import { type ObjectDiff } from "../../../../src/core/state/status/status-document.ts";
 import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {

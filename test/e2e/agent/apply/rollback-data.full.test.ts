@@ -3,8 +3,8 @@ import { endRollback, requestRollback } from "../../../../src/agent/operations/r
 import { planRollback } from "../../../../src/agent/operations/rollback-plan.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { findLastingHolds } from "../../../../src/core/report/diff/lasting-holds.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { requireFeature } from "../../../support/cluster/server-features.ts";
 import { statefulSet } from "../../../support/manifests/immutable-objects.ts";

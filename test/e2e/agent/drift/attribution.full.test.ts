@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type {
   DriftStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { addressIn, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { DriftStatus } from "../../../../src/core/state/status/status-document.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";

@@ -6,7 +6,7 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { DriftStatus } from "../../../../src/core/state/status/status-document.ts";
 import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import { admin, describeReal, reserveUser } from "../../../support/cluster/real-cluster.ts";
 import {

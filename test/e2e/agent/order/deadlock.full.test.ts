@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type {
   ObjectStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { type JsonObject, listAt, textAt } from "../../../../src/core/model/object/json.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
-import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { DriftStatus } from "../../../../src/core/state/status/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   addressIn,

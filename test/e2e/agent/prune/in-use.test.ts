@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";

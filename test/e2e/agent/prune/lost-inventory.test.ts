@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { renderStatusText } from "../../../../src/core/state/records/stored-status.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import {

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { isJsonObject, type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { startAgent } from "../../../support/cli/killable-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { GiteaFixture } from "../../../support/forge/forge-fixture.ts";

@@ -1,7 +1,7 @@
 import { rename } from "node:fs/promises";
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   type HOSTS,

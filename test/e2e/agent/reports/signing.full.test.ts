@@ -2,7 +2,7 @@ import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";

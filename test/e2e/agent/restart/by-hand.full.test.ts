@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {

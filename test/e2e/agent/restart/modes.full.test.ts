@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { label } from "../../../support/kubectl/metadata-commands.ts";

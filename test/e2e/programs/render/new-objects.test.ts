@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { planStackEdits } from "../../../../src/agent/publish/pull-request/stack-edits.ts";
-import type { ProposedDrift } from "../../../../src/core/drift/proposals/proposal.ts";
+import type { ProposedDrift } from "../../../../src/core/edits/proposals/proposal.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";

@@ -1,6 +1,6 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { AgentWorld } from "../defaults/agent-world.ts";
 import { stateKeyOf, withData } from "../family/cluster.ts";
 import { type Random, seededRandom } from "../random.ts";

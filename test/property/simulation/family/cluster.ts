@@ -1,4 +1,5 @@
 import { gunzipSync } from "node:zlib";
+import { ownEntryOf } from "../../../../src/core/drift/ownership/field-owners.ts";
 import {
   isJsonObject,
   type JsonObject,
@@ -13,8 +14,7 @@ import {
   resourceVersionOf,
 } from "../../../../src/core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { ownEntryOf } from "../../../../src/core/plan/inventory/membership.ts";
-import { stateConfigMapId } from "../../../../src/core/plan/inventory/state-config-map.ts";
+import { stateConfigMapId } from "../../../../src/core/state/objects/state-config-map.ts";
 import { applyObject, withStatus } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { isWorkload, type Member } from "./history.ts";

@@ -1,12 +1,12 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import {
   parseRollback,
   rollbackKeyOf,
   type StoredRollback,
-} from "../../../../src/core/plan/inventory/stored-rollback.ts";
+} from "../../../../src/core/state/records/stored-rollback.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { keyOfObject, stateKeyOf } from "./cluster.ts";
 import { CHILDREN, type FamilyCommit, type Member, memberOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";

@@ -1,12 +1,12 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseChildrenAhead } from "../../../../src/core/plan/inventory/children-ahead.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseChildrenAhead } from "../../../../src/core/state/records/children-ahead.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import {
   parseRollback,
   type StoredRollback,
-} from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
+} from "../../../../src/core/state/records/stored-rollback.ts";
+import { isGoodRollout } from "../../../../src/core/state/status/rollout-record.ts";
 import { keyOfObject, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import {
   CHILDREN,

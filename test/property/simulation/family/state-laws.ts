@@ -1,7 +1,7 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import {
   HOOK_KEY,
   isEdited,

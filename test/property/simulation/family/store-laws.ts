@@ -1,8 +1,8 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { isGoodRollout } from "../../../../src/core/report/documents/rollout-record.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { isGoodRollout } from "../../../../src/core/state/status/rollout-record.ts";
 import { CHART_KEYS, HOOK_KEY, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import { MEMBERS, memberOf, namesOf } from "./history.ts";
 import type { FamilyWorld, WorldObserver } from "./world.ts";

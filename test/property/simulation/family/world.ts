@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { recordedLeaseNameOf } from "../../../../src/core/config/children/lease-name.ts";
+import { recordedLeaseNameOf } from "../../../../src/core/config/lease-name.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectId, ObjectKey } from "../../../../src/core/model/object/object-id.ts";

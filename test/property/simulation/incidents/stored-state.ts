@@ -1,12 +1,12 @@
 import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { stateConfigMapId } from "../../../../src/core/plan/inventory/state-config-map.ts";
+import { stateConfigMapId } from "../../../../src/core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import {
   parseRollback,
   type StoredRollback,
-} from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
+} from "../../../../src/core/state/records/stored-rollback.ts";
+import type { RolloutRecord } from "../../../../src/core/state/status/rollout-record.ts";
 import type { SimServer } from "../sim-server.ts";
 
 /** The key of the simulated stack's state ConfigMap. */

@@ -1,7 +1,7 @@
 import { Memos } from "../../../../src/core/model/base/memoize.ts";
 import { readHistories, traceCommit } from "../../../../src/core/report/commits/trace.ts";
-import { blamedChangeOf } from "../../../../src/core/report/documents/named-commit.ts";
 import type { PageStack } from "../../../../src/core/report/page-document.ts";
+import { blamedChangeOf } from "../../../../src/core/state/status/named-commit.ts";
 
 /** What Lockstep says about a series. A commit is its index in the series. */
 export interface Answers {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { findLastGood } from "../../../../src/core/state/records/rollout-history.ts";
 import { series } from "../../../support/agent/fake-external.ts";
 import { nextStepText } from "../../../support/documents/next-step.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";

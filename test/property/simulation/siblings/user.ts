@@ -1,13 +1,13 @@
 import { dequal } from "dequal";
 import { textAt } from "../../../../src/core/model/object/json.ts";
+import { readStoredState } from "../../../../src/core/state/objects/state-config-map.ts";
+import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import {
   chooseRollback,
   storeRollback,
-} from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { readStoredState } from "../../../../src/core/plan/inventory/state-config-map.ts";
-import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
-import { readTreeHistory } from "../../../../src/core/plan/inventory/tree-history.ts";
+} from "../../../../src/core/state/rollback/rollback-target.ts";
+import { readTreeHistory } from "../../../../src/core/state/rollback/tree-history.ts";
 import { stateKeyOf } from "../family/cluster.ts";
 import { idOfCommit } from "../family/git-server.ts";
 import type { FamilyWorld } from "../family/world.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { type Frame, playRecording } from "../../../support/pods/playback.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { RETRY_HOOKS_ANNOTATION } from "../../../../src/core/manifests/hooks/state.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import { RETRY_HOOKS_ANNOTATION } from "../../../../src/core/rollout/hooks/state.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { argoHook, helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest, deployment } from "../../../support/manifests/kube-manifests.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { argoHook, helmHook } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";

@@ -4,7 +4,7 @@ import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { helmHook, hookJob, runnerAccount } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";

@@ -2,13 +2,13 @@ import { assert, expect, test } from "vitest";
 import { checkRollback } from "../../../../src/agent/operations/rollback.ts";
 import { resume } from "../../../../src/cli/commands/suspend.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
 import {
   chooseRollback,
   storeRollback,
-} from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { readTreeHistory } from "../../../../src/core/plan/inventory/tree-history.ts";
-import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+} from "../../../../src/core/state/rollback/rollback-target.ts";
+import { readTreeHistory } from "../../../../src/core/state/rollback/tree-history.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";

@@ -1,6 +1,6 @@
 import { assert, expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { stateText } from "../../../support/agent/pins.ts";

@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { describe, expect, test } from "vitest";
 import { previewStack } from "../../../../src/agent/operations/preview.ts";
+import { StackSet } from "../../../../src/core/config/stack-set.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CLAIM, live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";

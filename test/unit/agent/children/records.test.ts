@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { childConfigFromRecord } from "../../../../src/core/config/children/tree.ts";
+import { childConfigFromRecord } from "../../../../src/core/children/tree.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
-import { readRecordedChild } from "../../../../src/core/plan/inventory/child-record.ts";
+import { readRecordedChild } from "../../../../src/core/state/records/child-record.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";

@@ -1,10 +1,10 @@
 import { assert, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { readStoredState } from "../../../../src/core/plan/inventory/state-config-map.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { readStoredState } from "../../../../src/core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import {
   CLAIM,
   CONFIRM_PRUNE_COMMIT_MESSAGE,

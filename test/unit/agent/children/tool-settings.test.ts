@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import {
   application,
   argoObject,

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { assessObstacles } from "../../../../src/core/notifications/obstacles.ts";
 import { describeStack } from "../../../../src/core/report/messages/overview.ts";
-import { assessObstacles } from "../../../../src/core/report/notifications/obstacles.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

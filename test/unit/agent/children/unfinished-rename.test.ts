@@ -2,7 +2,7 @@ import { assert, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { child, live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

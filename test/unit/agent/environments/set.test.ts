@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findRequiredStacks } from "../../../../src/agent/publish/promotion/required-stacks.ts";
+import { StackSet } from "../../../../src/core/config/stack-set.ts";
 import { ForgeError, SourceError } from "../../../../src/core/model/base/errors.ts";
-import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
 import { git, list, matrix, templateFor } from "../../../support/agent/application-sets.ts";
 import { application } from "../../../support/agent/argocd-parent.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";

@@ -3,7 +3,7 @@ import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { triage } from "../../../../src/core/report/verdict/triage.ts";
+import { triage } from "../../../../src/core/state/verdict/triage.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { describeCommitStatuses } from "../../../../src/core/report/history/commit-status.ts";
 import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
+import { findLastGood } from "../../../../src/core/state/records/rollout-history.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { lengthOf } from "../../../../src/core/model/base/period.ts";
 import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
-import { findLastGood, listGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { findLastGood, listGood } from "../../../../src/core/state/records/rollout-history.ts";
 import { FakeForge } from "../../../support/agent/fake-forge.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";

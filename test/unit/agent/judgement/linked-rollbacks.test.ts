@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { explainTriaged } from "../../../../src/core/report/messages/triage.ts";
-import { triage } from "../../../../src/core/report/verdict/triage.ts";
+import { triage } from "../../../../src/core/state/verdict/triage.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { release, runReleasingParent } from "../../../support/agent/releasing-parent.ts";

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SyncWithChildren } from "../../../../src/agent/operations/sync-children.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { withArgoSettings } from "../../../../src/agent/operations/release/argo-settings.ts";
 import { releaseStack } from "../../../../src/agent/operations/release/stack.ts";
-import { findSuccessors } from "../../../../src/core/config/children/successors.ts";
+import { findSuccessors } from "../../../../src/core/children/successors.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { labelOf } from "../../../../src/core/model/object/live-object.ts";
-import { readRecordedChild } from "../../../../src/core/plan/inventory/child-record.ts";
+import { readRecordedChild } from "../../../../src/core/state/records/child-record.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";

@@ -2,13 +2,13 @@ import { assert, expect, test } from "vitest";
 import { followRollback } from "../../../../src/agent/operations/rollback.ts";
 import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
-import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollback.ts";
-import { readStatus, renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
 import {
   childStateOf,
   summarizeChildren,
   withChildren,
 } from "../../../../src/core/report/status/children.ts";
+import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import { readStatus, renderStatusText } from "../../../../src/core/state/records/stored-status.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import {

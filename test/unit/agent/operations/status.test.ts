@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { readStatusWithLiveness } from "../../../../src/agent/operations/status.ts";
 import { checkCommit } from "../../../../src/agent/operations/wait.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { storeLease } from "../../../support/agent/stored-lease.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { syncStack } from "../../../../src/agent/operations/sync.ts";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";

@@ -10,7 +10,7 @@ import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { renderStatusText } from "../../../../src/core/state/records/stored-status.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { HistoryBranch } from "../../../../src/agent/publish/history-branch.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../../../src/core/report/documents/rollout-record.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import type { RolloutRecord } from "../../../../src/core/state/status/rollout-record.ts";
 import { FakeReportBranch } from "../../../support/agent/fake-report-branch.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runReportingParent } from "../../../support/agent/reporting-parent.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { FakeNode } from "../../../support/agent/fake-node.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

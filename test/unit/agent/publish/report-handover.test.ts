@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readEditLog } from "../../../../src/agent/edits/log-text.ts";
-import { listUnreported } from "../../../../src/core/drift/log/views.ts";
+import { listUnreported } from "../../../../src/core/edits/log/views.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { reportDrift } from "../../../support/agent/found-drift.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { redactStored } from "../../../../src/core/report/documents/redaction.ts";
+import { redactStored } from "../../../../src/core/model/masking/redaction.ts";
 import type { FakeReportBranch } from "../../../support/agent/fake-report-branch.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { recordFound, reportDrift } from "../../../support/agent/found-drift.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
+import { renderStatusText } from "../../../../src/core/state/records/stored-status.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { reportDrift } from "../../../support/agent/found-drift.ts";
 import {

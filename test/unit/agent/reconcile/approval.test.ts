@@ -3,7 +3,7 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
 import { toReportedStack } from "../../../../src/core/release/promotion/status-entries.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";

@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import {
   parseRollouts,
   reparseRollouts,
-} from "../../../../src/core/plan/inventory/rollout-history.ts";
+} from "../../../../src/core/state/records/rollout-history.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { pass } from "../../../support/agent/proposal-fixture.ts";
 

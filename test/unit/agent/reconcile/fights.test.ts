@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { describeStoredDifferences } from "../../../../src/core/report/messages/differences.ts";
-import { explainAction, explainFight } from "../../../../src/core/report/messages/drift.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
+import { explainAction } from "../../../../src/core/report/messages/drift.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
+import { explainFight } from "../../../../src/core/state/wording/fights.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { loseLease } from "../../../support/agent/leadership.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";

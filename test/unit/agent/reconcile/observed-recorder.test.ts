@@ -6,7 +6,7 @@ import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { type JsonObject, listAt, objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { findLastGood } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { findLastGood } from "../../../../src/core/state/records/rollout-history.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { FakeNode, tagOf } from "../../../support/agent/fake-node.ts";

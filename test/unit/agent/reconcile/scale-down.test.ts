@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
 import { numberAt } from "../../../../src/core/model/object/json.ts";
-import { findConfirmation } from "../../../../src/core/report/documents/actions.ts";
+import { findConfirmation } from "../../../../src/core/state/status/actions.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject, withStatus } from "../../../support/agent/server-side-apply.ts";

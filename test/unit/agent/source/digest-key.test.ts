@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { INPUTS_LABEL } from "../../../../src/core/plan/inventory/inputs-secret.ts";
+import { INPUTS_LABEL } from "../../../../src/core/state/objects/inputs-secret.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";

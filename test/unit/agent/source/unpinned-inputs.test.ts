@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
+import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";

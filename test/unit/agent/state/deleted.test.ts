@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import {
   liveValue,

@@ -4,7 +4,7 @@ import { InputHistory } from "../../../../src/agent/source/input-history.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
-import type { ApplySetScope } from "../../../../src/core/plan/inventory/apply-set.ts";
+import type { ApplySetScope } from "../../../../src/core/state/inventory/apply-set.ts";
 import type { ObjectSelection } from "../../../../src/ports/cluster-port.ts";
 import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";

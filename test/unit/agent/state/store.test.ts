@@ -2,11 +2,11 @@ import { describe, expect, test } from "vitest";
 import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import type { ObjectId } from "../../../../src/core/model/object/object-id.ts";
-import { scopeOf } from "../../../../src/core/plan/inventory/apply-set.ts";
+import { scopeOf } from "../../../../src/core/state/inventory/apply-set.ts";
 import {
   readStoredState,
   type StoredState,
-} from "../../../../src/core/plan/inventory/state-config-map.ts";
+} from "../../../../src/core/state/objects/state-config-map.ts";
 import type { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { applyObject, editObject } from "../../../support/agent/server-side-apply.ts";

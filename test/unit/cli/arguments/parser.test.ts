@@ -2,8 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { Command } from "../../../../src/cli/arguments/command.ts";
 import { COMMANDS as DEFINITIONS } from "../../../../src/cli/arguments/definitions.ts";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
-import type { Parsed } from "../../../../src/core/model/base/problem.ts";
-import { describeValidationError } from "../../../../src/core/report/messages/errors.ts";
+import { describeValidationError, type Parsed } from "../../../../src/core/model/base/problem.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
   CHILD_LABELS,
   CHILD_SETTINGS_KEY,
-} from "../../../../src/core/plan/inventory/child-record.ts";
+} from "../../../../src/core/state/records/child-record.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import { CHART, CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { idOf } from "../../../../src/core/model/object/live-object.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";

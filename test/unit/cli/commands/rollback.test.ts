@@ -3,9 +3,9 @@ import { renderOutcome, renderPreview } from "../../../../src/cli/commands/rollb
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
-import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
-import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { rollbackDocumentSchema } from "../../../../src/core/report/documents/rollback-document.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";

@@ -4,7 +4,7 @@ import type {
   DriftStatus,
   ObjectStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import {
   ago,
   blockerStatus,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { logPass } from "../../../../src/cli/progress/log-entries.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 function warningsOf(previous: StackStatus, next: StackStatus): readonly string[] {

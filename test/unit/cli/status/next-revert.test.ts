@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { listFindings } from "../../../../src/cli/status/findings.ts";
-import type { FightStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { FightStatus } from "../../../../src/core/state/status/status-document.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const FIGHT: FightStatus = {

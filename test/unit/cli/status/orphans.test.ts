@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { progressLines } from "../../../../src/cli/progress/lines.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { OrphanStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { explainOrphan } from "../../../../src/core/report/messages/outcomes.ts";
+import type { OrphanStatus } from "../../../../src/core/state/status/status-document.ts";
 import { NOW_MS, stackStatus } from "../../../support/documents/status-builder.ts";
 
 function orphan(name: string, action: OrphanStatus["action"], reason: string): OrphanStatus {

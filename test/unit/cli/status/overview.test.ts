@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import {
   ago,
   blockerStatus,

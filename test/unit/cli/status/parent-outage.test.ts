@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import { chooseExitCode } from "../../../../src/cli/output/exit-code.ts";
 import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import {
   withLaggingChildren,
   withParentStatus,
 } from "../../../../src/core/report/status/children.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 
 const WATCHED = { state: "watched", asOf: "", holder: "agent-0" } as const;

@@ -4,7 +4,7 @@ import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type {
   OrphanStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

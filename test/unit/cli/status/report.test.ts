@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { choosePalette, PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import {
   ago,
   blockerStatus,

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { stringify } from "yaml";
 import { CATALOGUE } from "../../../../src/core/catalogue/catalogue.ts";
+import { compileHealth } from "../../../../src/core/config/health-rules.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
-import { compileHealth } from "../../../../src/core/rollout/health/configured-rules.ts";
 import { assessHealth } from "../../../../src/core/rollout/health/health.ts";
 import { indexHealthRules } from "../../../../src/core/rollout/health-rule.ts";
 import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/builders.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { childConfigFromRecord } from "../../../../src/core/config/children/tree.ts";
+import { childConfigFromRecord } from "../../../../src/core/children/tree.ts";
 import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 import { childOf, PARENT_URL, treeOf } from "../../../support/stack/stack-tree.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseSpec } from "../../../../src/core/config/children/spec.ts";
+import { parseSpec } from "../../../../src/core/children/declarations/spec.ts";
 import {
   compileManagerPattern,
   matchesManager,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { StackSet } from "../../../../src/core/plan/stacks/stack-set.ts";
+import { StackSet } from "../../../../src/core/config/stack-set.ts";
 import { readConfig, summarizeConfig } from "../../../support/cli/config-text.ts";
 
 /** A configuration whose stacks are named a, b and c, and share one repository. */

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { parseDuration } from "../../../../src/core/config/values/duration.ts";
 import { checkBranch } from "../../../../src/core/config/values/git.ts";
 import { parseListen } from "../../../../src/core/config/values/network.ts";
 import { checkManagerPattern } from "../../../../src/core/config/values/rules.ts";
 import { checkSchedule, pollScheduleOf } from "../../../../src/core/config/values/schedule.ts";
 import { suggestKey } from "../../../../src/core/model/base/spelling.ts";
+import { parseDuration } from "../../../../src/core/model/values/duration.ts";
 
 describe("the schedule of polls", () => {
   test("spreads 100 clusters over the minute by default", () => {

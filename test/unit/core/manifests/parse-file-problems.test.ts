@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
-import { describeValidationError } from "../../../../src/core/report/messages/errors.ts";
+import { describeValidationError } from "../../../../src/core/model/base/problem.ts";
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 

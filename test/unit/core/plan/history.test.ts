@@ -5,7 +5,7 @@ import {
   type ObjectHistory,
   type WriteError,
 } from "../../../../src/core/plan/model/snapshot.ts";
-import type { StepResult } from "../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../src/core/plan/model/step-result.ts";
 import { historyAfterPass } from "../../../support/plan/full-pass.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { objectPlan, planOf, resultsOf, writeStep } from "../../../support/plan/plan-builder.ts";

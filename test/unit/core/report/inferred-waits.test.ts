@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { renderPlanMarkdown } from "../../../../src/cli/commands/plan.ts";
 import { renderPlan } from "../../../../src/cli/status/plan.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
-import type { BlockerStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { explainHeld } from "../../../../src/core/report/messages/blockers.ts";
 import { adviseOnHolds } from "../../../../src/core/report/steps/holds.ts";
+import { OTHER_TEAM } from "../../../../src/core/state/status/other-team.ts";
+import type { BlockerStatus } from "../../../../src/core/state/status/status-document.ts";
 import {
   blockerStatus,
   objectStatus,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderReportMarkdown } from "../../../../src/core/report/markdown-report.ts";
+import { renderReportMarkdown } from "../../../../src/core/edits/report/markdown-report.ts";
 import { driftReport, reportEntry } from "../../../support/documents/report-builder.ts";
 
 test("drift that cannot be adopted is listed with the reason, unless it is gone", () => {

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
 import { beginRollout } from "../../../../src/core/report/history/transitions.ts";
 import { explainHeld } from "../../../../src/core/report/messages/blockers.ts";
 import { describeApiErrors } from "../../../../src/core/report/messages/errors.ts";
 import { noteRollback } from "../../../../src/core/report/messages/incidents.ts";
 import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
-import { assess } from "../../../../src/core/report/verdict/assessment.ts";
 import { wordsOf } from "../../../../src/core/rollout/messages/message.ts";
+import { OTHER_TEAM } from "../../../../src/core/state/status/other-team.ts";
+import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";
 import {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";

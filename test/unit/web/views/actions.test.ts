@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { ACTION_VERBS } from "../../../../src/core/config/access/verbs.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageStack } from "../../../../src/core/report/page-document.ts";
 import { inheritSuspension } from "../../../../src/core/report/status/suspension.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { renderHtml } from "../../../../src/web/html/serializer.ts";
 import { findStage, renderRequest } from "../../../../src/web/views/request.ts";
 import { ROLLBACK } from "../../../support/documents/incidents.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { ObjectStatus } from "../../../../src/core/state/status/status-document.ts";
 import { renderCard } from "../../../../src/web/views/card.ts";
 import { createStackContext } from "../../../../src/web/views/stack-context.ts";
 import {

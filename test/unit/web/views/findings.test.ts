@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import { pageLines, renderStackPage, withClass } from "../../../support/web/page-text.ts";

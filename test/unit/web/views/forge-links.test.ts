@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ForgeAddress } from "../../../../src/core/config/values/forge-address.ts";
 import { maskCredentials } from "../../../../src/core/model/base/masking.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 import { pageOf, pageStack } from "../../../support/web/page-builder.ts";
 import {

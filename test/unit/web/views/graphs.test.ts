@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
+import { OTHER_TEAM } from "../../../../src/core/state/status/other-team.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
 import { loadLayoutLibrary } from "../../../../src/web/graph/layout.ts";
 import type { PageNode } from "../../../../src/web/html/node.ts";

@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { readAwaitedStatuses } from "../../../../src/agent/operations/status.ts";
 import { renderStatusOrOverview } from "../../../../src/cli/status/overview.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { OTHER_TEAM } from "../../../../src/core/report/documents/other-team.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+import { OTHER_TEAM } from "../../../../src/core/state/status/other-team.ts";
 import type {
   ObjectStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
-import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
+} from "../../../../src/core/state/status/status-document.ts";
 import { Concealment, StackOwners } from "../../../../src/web/access/concealment.ts";
 import type { PageNode } from "../../../../src/web/html/node.ts";
 import { stackAppearance } from "../../../../src/web/views/badge.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { Memos } from "../../../../src/core/model/base/memoize.ts";
-import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import type { PageDocument } from "../../../../src/core/report/page-document.ts";
+import type { StackStatus } from "../../../../src/core/state/status/status-document.ts";
 import { renderRoute } from "../../../../src/web/views/page.ts";
 import { HOME } from "../../../../src/web/views/route.ts";
 import {

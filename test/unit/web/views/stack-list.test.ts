@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
+import type { PageStack } from "../../../../src/core/report/page-document.ts";
 import type {
   ObjectStatus,
   StackStatus,
-} from "../../../../src/core/report/documents/status-document.ts";
-import type { PageStack } from "../../../../src/core/report/page-document.ts";
-import { triage } from "../../../../src/core/report/verdict/triage.ts";
+} from "../../../../src/core/state/status/status-document.ts";
+import { triage } from "../../../../src/core/state/verdict/triage.ts";
 import { stackAppearance } from "../../../../src/web/views/badge.ts";
 import { renderStackRows } from "../../../../src/web/views/stack-list.ts";
 import { ROLLBACK, WINDOW } from "../../../support/documents/incidents.ts";

@@ -1,8 +1,8 @@
-import { TOOLS } from "../../../../core/config/children/tools.ts";
-import type { StackDraft } from "../../../../core/config/init/draft.ts";
-import { importStacks } from "../../../../core/config/init/import.ts";
+import { TOOLS } from "../../../../core/children/declarations/tools.ts";
 import { checkFolderPattern } from "../../../../core/config/schema/children.ts";
 import { withoutUnset } from "../../../../core/config/values/settings.ts";
+import type { StackDraft } from "../../../../core/init/draft.ts";
+import { importStacks } from "../../../../core/init/import.ts";
 import type { Parsed, Problem } from "../../../../core/model/base/problem.ts";
 import type { JsonObject } from "../../../../core/model/object/json.ts";
 import type { SourceArgument } from "../../../../ports/source-locator.ts";

@@ -1,10 +1,10 @@
 import { uniqueBy } from "../../../model/base/collections.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import type { PodChange } from "../../../report/documents/pod-change.ts";
 import { evaluateGate } from "../../../rollout/gates/gate.ts";
 import { listOpenAddresses } from "../../../rollout/graph/calls/open-addresses.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
+import type { PodChange } from "../../../state/status/pod-change.ts";
 import { waitsForCallee, waitsForCaller } from "../../calls/order.ts";
 import { findJoinedCalls } from "../../calls/other-stacks.ts";
 import { findPodChange } from "../../calls/pod-change.ts";

@@ -1,5 +1,5 @@
 import type { Blocker } from "../../../rollout/verdict.ts";
-import { PRUNE_TRAILER } from "../../inventory/state-config-map.ts";
+import { PRUNE_TRAILER } from "../../../state/objects/state-config-map.ts";
 import { nameCommitToConfirm } from "../../policy/confirmation.ts";
 import { holdWith, type Until } from "../rule.ts";
 import { type ApplyCheck, type ObjectSubject, selfBlocker } from "./subject.ts";

@@ -1,8 +1,7 @@
 import { findDoubtfulValues } from "../../../manifests/inputs/doubtful-values.ts";
 import { findUnfilledVariables } from "../../../manifests/inputs/variables/substitution.ts";
 import { fileAndLine } from "../../../manifests/manifest.ts";
-import type { Problem } from "../../../model/base/problem.ts";
-import { describeValidationError } from "../../../report/messages/errors.ts";
+import { describeValidationError, type Problem } from "../../../model/base/problem.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import type { WriteError } from "../../model/snapshot.ts";
 import { holdWith, PASS } from "../rule.ts";

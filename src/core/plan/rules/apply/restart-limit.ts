@@ -1,12 +1,12 @@
 import { compareText } from "../../../model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
-import type { Phase } from "../../../report/documents/status-document.ts";
 import { isPausedByStrategy } from "../../../rollout/health/workloads.ts";
 import { readMarks } from "../../../rollout/restart/marks.ts";
 import { podTemplatePathOf } from "../../../rollout/restart/rules.ts";
 import { configSourceId } from "../../../rollout/restart/source-view.ts";
 import { findConfigSources } from "../../../rollout/restart/sources.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
+import type { Phase } from "../../../state/status/status-document.ts";
 import { isLiveRolledOut } from "../../context/endpoints.ts";
 import { type PlanContext } from "../../context/plan-context.ts";
 import type { ObjectState } from "../../desired/object-state.ts";

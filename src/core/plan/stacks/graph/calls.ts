@@ -1,11 +1,11 @@
 import { arePeers } from "../../../config/access/policy.ts";
 import type { StackConfig } from "../../../config/agent-config.ts";
+import { StackSet } from "../../../config/stack-set.ts";
 import { once } from "../../../model/base/memoize.ts";
 import type { ObjectKey } from "../../../model/object/object-id.ts";
 import { orderCalls } from "../../../rollout/graph/calls/calls.ts";
 import { resolveOpenCalls } from "../../../rollout/graph/calls/open-addresses.ts";
 import { type Edge, edgeKey, type Graph } from "../../../rollout/graph/model/edge.ts";
-import { StackSet } from "../stack-set.ts";
 
 export interface StackGraph {
   readonly config: StackConfig;

@@ -1,5 +1,6 @@
 import { mayTakeFrom } from "../../../config/access/policy.ts";
 import type { StackConfig } from "../../../config/agent-config.ts";
+import { compileHealth } from "../../../config/health-rules.ts";
 import type { Manifest } from "../../../manifests/manifest.ts";
 import { indexOfKey } from "../../../manifests/parsing/reassembly.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
@@ -7,12 +8,11 @@ import type { Memos } from "../../../model/base/memoize.ts";
 import type { Mode } from "../../../model/base/mode.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import type { DesiredState } from "../../../revisions/desired-state.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
-import { compileHealth } from "../../../rollout/health/configured-rules.ts";
 import { parseVersion, type Version } from "../../../rollout/versions/version.ts";
 import { modeOf, modeRulesOf } from "../../model/mode.ts";
-import type { DesiredState } from "../../model/snapshot.ts";
 
 /** A stack and its objects in Git. */
 export interface RenderedStack {

@@ -1,3 +1,4 @@
+import { compileHealth } from "../../../config/health-rules.ts";
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { uniqueBy } from "../../../model/base/collections.ts";
 import { Memos, once } from "../../../model/base/memoize.ts";
@@ -6,7 +7,6 @@ import { cycleProblemsOf } from "../../../rollout/graph/graph.ts";
 import { indexManifests } from "../../../rollout/graph/input.ts";
 import type { Cycle, Edge } from "../../../rollout/graph/model/edge.ts";
 import type { CyclicComponent } from "../../../rollout/graph/order/tiers.ts";
-import { compileHealth } from "../../../rollout/health/configured-rules.ts";
 import { joinCalls } from "./calls.ts";
 import { findCyclesAcrossStacks } from "./cycles.ts";
 import {

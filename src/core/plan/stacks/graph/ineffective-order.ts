@@ -6,6 +6,7 @@ import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { podTemplateOrPodOf } from "../../../model/object/kind-family.ts";
 import { annotationOf, podTemplateOf } from "../../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../../model/object/object-id.ts";
+import type { DesiredState } from "../../../revisions/desired-state.ts";
 import { parseAfter } from "../../../rollout/graph/annotations/after.ts";
 import { lacksGroup } from "../../../rollout/graph/annotations/kinds.ts";
 import {
@@ -18,7 +19,7 @@ import { type Edge, formatGate } from "../../../rollout/graph/model/edge.ts";
 import { type AnnotationError, Findings } from "../../../rollout/graph/model/findings.ts";
 import { indexObjects, type ObjectSet } from "../../../rollout/graph/model/object-set.ts";
 import { parseVersion } from "../../../rollout/versions/version.ts";
-import type { DesiredState, StackRules } from "../../model/snapshot.ts";
+import type { StackRules } from "../../model/snapshot.ts";
 import { mayBeSecret } from "./definition.ts";
 
 const AFTER = CONTROL_KEYS.after;

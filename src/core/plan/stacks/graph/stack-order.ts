@@ -1,8 +1,8 @@
+import { StackSet } from "../../../config/stack-set.ts";
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { indexOfKey } from "../../../manifests/parsing/reassembly.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
-import { StackSet } from "../stack-set.ts";
 import type { RenderedStack } from "./definition.ts";
 import type { GraphFinding } from "./finding.ts";
 

@@ -1,8 +1,8 @@
+import { compileHealth } from "../../../config/health-rules.ts";
 import { formatLocation } from "../../../manifests/manifest.ts";
 import { objectKey } from "../../../model/object/object-id.ts";
 import { findBlindSpots } from "../../../rollout/gates/blind.ts";
 import { type Edge, formatGate, unmergeEdge } from "../../../rollout/graph/model/edge.ts";
-import { compileHealth } from "../../../rollout/health/configured-rules.ts";
 import { REASONS } from "../../../rollout/reasons.ts";
 import { compareVersions, isOutOfRange, type Version } from "../../../rollout/versions/version.ts";
 import { type Definition, mayBeSecret, modeIn, publicVersionOf } from "./definition.ts";

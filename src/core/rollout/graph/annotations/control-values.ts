@@ -1,9 +1,9 @@
-import { checkDuration } from "../../../config/values/duration.ts";
 import { CONTROL_KEYS } from "../../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../../model/base/masking.ts";
 import { MODES } from "../../../model/base/mode.ts";
 import { suggestionText, suggestKey } from "../../../model/base/spelling.ts";
 import { textAt, valueAt } from "../../../model/object/json.ts";
+import { checkDuration } from "../../../model/values/duration.ts";
 import type { AnnotationError, Findings } from "../model/findings.ts";
 import type { ObjectSet } from "../model/object-set.ts";
 

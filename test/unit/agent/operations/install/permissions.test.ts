@@ -3,7 +3,7 @@ import { permissionsOf } from "../../../../../src/agent/operations/install/permi
 import { minimalPermissions } from "../../../../../src/core/config/install/rbac.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
 import { parseKind, parseObjectId } from "../../../../../src/core/model/object/object-id.ts";
-import { stubDeleteHooks } from "../../../../../src/core/plan/inventory/stored-delete-hooks.ts";
+import { stubDeleteHooks } from "../../../../../src/core/state/records/stored-delete-hooks.ts";
 import { largeFiles } from "../../../../support/agent/revision-store.ts";
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";

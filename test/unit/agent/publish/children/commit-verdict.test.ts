@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { findLastGood } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { findLastGood } from "../../../../../src/core/state/records/rollout-history.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../../support/agent/pins.ts";

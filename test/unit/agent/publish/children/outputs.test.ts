@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import type { NotificationEvent } from "../../../../../src/core/config/schema/notifications.ts";
 import { SourceError } from "../../../../../src/core/model/base/errors.ts";
-import type { NotificationEvent } from "../../../../../src/core/report/documents/notification.ts";
-import { groupNotifications } from "../../../../../src/core/report/notifications/children.ts";
+import { groupNotifications } from "../../../../../src/core/notifications/children.ts";
 import { CLAIM, child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { isAwaitingPromotion } from "../../../../../src/agent/publish/promotion/awaited.ts";
+import { StackSet } from "../../../../../src/core/config/stack-set.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { Memos } from "../../../../../src/core/model/base/memoize.ts";
-import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
-import { StackSet } from "../../../../../src/core/plan/stacks/stack-set.ts";
 import { wordsOf } from "../../../../../src/core/rollout/messages/message.ts";
+import { parseRollouts } from "../../../../../src/core/state/records/rollout-history.ts";
 import { requestRollback, setStateText, stateText } from "../../../../support/agent/pins.ts";
 import {
   release,

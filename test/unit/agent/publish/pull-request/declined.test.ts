@@ -4,7 +4,7 @@ import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
 import {
   type DeclinedStatus,
   statusDocumentSchema,
-} from "../../../../../src/core/report/documents/status-document.ts";
+} from "../../../../../src/core/state/status/status-document.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
   openProposalStack,

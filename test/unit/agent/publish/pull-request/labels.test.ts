@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EMPTY_PULL_REQUEST_RECORD } from "../../../../../src/core/drift/proposals/proposal.ts";
+import { EMPTY_PULL_REQUEST_RECORD } from "../../../../../src/core/edits/proposals/proposal.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {

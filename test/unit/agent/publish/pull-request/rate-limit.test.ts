@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { ProposedDrift } from "../../../../../src/core/drift/proposals/proposal.ts";
+import type { ProposedDrift } from "../../../../../src/core/edits/proposals/proposal.ts";
 import { ForgeError } from "../../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
 import { expireLease, renewLease } from "../../../../support/agent/leadership.ts";

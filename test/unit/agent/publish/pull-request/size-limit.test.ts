@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PROPOSALS_MAX } from "../../../../../src/core/drift/proposals/selection.ts";
+import { PROPOSALS_MAX } from "../../../../../src/core/edits/proposals/selection.ts";
 import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
 import {
   openProposalStack,

@@ -6,9 +6,12 @@ import {
   readStoredState,
   renderStateConfigMap,
   stateConfigMapId,
-} from "../../../../../src/core/plan/inventory/state-config-map.ts";
-import type { FakeStack } from "../../../../support/agent/fake-stack.ts";
-import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+} from "../../../../../src/core/state/objects/state-config-map.ts";
+import {
+  configMapText,
+  type FakeStack,
+  openFakeStack,
+} from "../../../../support/agent/fake-stack.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { ClusterError, SourceError } from "../../../../../src/core/model/base/errors.ts";
-import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../../src/core/state/records/rollout-history.ts";
 import { backUp, emptyNamespace, restore } from "../../../../support/agent/backups.ts";
 import { child, live } from "../../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";

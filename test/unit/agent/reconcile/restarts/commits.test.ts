@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../../src/core/state/verdict/assessment.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
 import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";

@@ -1,8 +1,8 @@
 import { assert, expect, test } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { type JsonObject, textAt } from "../../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../../src/core/plan/inventory/rollback-target.ts";
-import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../../src/core/state/records/rollout-history.ts";
+import { chooseRollback } from "../../../../../src/core/state/rollback/rollback-target.ts";
 import { child, PARENT } from "../../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";

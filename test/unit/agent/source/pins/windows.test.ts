@@ -4,7 +4,7 @@ import { syncStack } from "../../../../../src/agent/operations/sync.ts";
 import { type WaitProgress, waitForCommit } from "../../../../../src/agent/operations/wait.ts";
 import type { Term } from "../../../../../src/agent/runtime/term.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
+import { parseRollouts } from "../../../../../src/core/state/records/rollout-history.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";

@@ -1,10 +1,7 @@
 import { expect, test } from "vitest";
 import { cloneSettingsOf } from "../../../../../src/adapters/git/source-pool.ts";
 import { sourceKeysOf } from "../../../../../src/core/compat/repositories.ts";
-import {
-  findRequiredSettings,
-  withRequiredSettings,
-} from "../../../../../src/core/config/init/needs.ts";
+import { findRequiredSettings, withRequiredSettings } from "../../../../../src/core/init/needs.ts";
 import { invariant } from "../../../../../src/core/model/base/invariant.ts";
 import { applicationSet, list, templateFor } from "../../../../support/agent/application-sets.ts";
 import { application, REPOSITORY, runArgoParent } from "../../../../support/agent/argocd-parent.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { readToolObject } from "../../../../../src/core/children/declarations/tools.ts";
 import { FLUX } from "../../../../../src/core/compat/flux/flux.ts";
 import { toolChildDefaultsOf } from "../../../../../src/core/config/agent-config.ts";
-import { readToolObject } from "../../../../../src/core/config/children/tools.ts";
 import { type JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   manifestOf,

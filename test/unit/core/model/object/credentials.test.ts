@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { isCredentialName } from "../../../../../src/core/model/base/credential-names.ts";
 import { maskCredentials } from "../../../../../src/core/model/base/masking.ts";
+import { redactPath } from "../../../../../src/core/model/masking/redaction.ts";
 import { holdsCredential, maskValue } from "../../../../../src/core/model/object/credentials.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
-import { redactPath } from "../../../../../src/core/report/documents/redaction.ts";
 
 const CONTAINER_PATH = "/spec/template/spec/containers/[name=web]";
 const CONFIG_FILE_PATH = "/data/app.conf";

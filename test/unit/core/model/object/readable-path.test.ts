@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readablePath } from "../../../../../src/core/model/object/pointer.ts";
-import { isSetByAgent } from "../../../../../src/core/report/documents/drift-entries.ts";
+import { isSetByAgent } from "../../../../../src/core/state/status/drift-entries.ts";
 
 test.each([
   ["", ""],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/plan/model/step-result.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";

@@ -3,7 +3,7 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { withoutCrdCopies } from "../../../../../src/core/manifests/parsing/crd-copies.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../../src/core/model/object/live-object.ts";
-import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
+import { assess } from "../../../../../src/core/state/verdict/assessment.ts";
 import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
-import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/plan/model/step-result.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { passResultOf, resultsOf } from "../../../../support/plan/plan-builder.ts";

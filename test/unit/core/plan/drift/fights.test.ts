@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { FightRules, ObjectFights } from "../../../../../src/core/drift/fights/fight.ts";
-import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/plan/model/step-result.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import {
   changesEvery,

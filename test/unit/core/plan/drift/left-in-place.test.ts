@@ -2,7 +2,7 @@ import { assert, expect, test } from "vitest";
 import { groupIntoEdits } from "../../../../../src/core/drift/edits.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
-import { isOpenDrift } from "../../../../../src/core/report/documents/status-predicates.ts";
+import { isOpenDrift } from "../../../../../src/core/state/status/status-predicates.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { allowRule } from "../../../../support/drift/drift-finding.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";

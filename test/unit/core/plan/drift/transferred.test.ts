@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/plan/model/step-result.ts";
 import { applyJsonPatch, editObject } from "../../../../support/agent/server-side-apply.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";

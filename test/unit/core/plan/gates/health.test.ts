@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import type { HealthConfig } from "../../../../../src/core/config/agent-config.ts";
-import type { Checked } from "../../../../../src/core/config/values/checked.ts";
+import { compileHealth } from "../../../../../src/core/config/health-rules.ts";
 import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { compileHealth } from "../../../../../src/core/rollout/health/configured-rules.ts";
+import type { Checked } from "../../../../../src/core/model/values/checked.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, NEW_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { readStoredState } from "../../../../../src/core/plan/inventory/state-config-map.ts";
 import { findUnrecordedWrites } from "../../../../../src/core/plan/policy/unrecorded-writes.ts";
+import { readStoredState } from "../../../../../src/core/state/objects/state-config-map.ts";
 import { live } from "../../../../support/agent/child-removal.ts";
 import { runParent } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";

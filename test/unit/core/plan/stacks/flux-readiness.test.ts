@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { StackConfig } from "../../../../../src/core/config/agent-config.ts";
 import { isReadyForFlux } from "../../../../../src/core/plan/stacks/flux-readiness.ts";
-import type { RolloutRecord } from "../../../../../src/core/report/documents/rollout-record.ts";
 import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
+import type { RolloutRecord } from "../../../../../src/core/state/status/rollout-record.ts";
 import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
 
 const { config } = openFakeStack().reconciler.setup;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { advanceStalls, findActionTime } from "../../../../../src/core/release/judgement/stalls.ts";
-import type { Stall } from "../../../../../src/core/report/documents/judgement.ts";
+import type { Stall } from "../../../../../src/core/state/status/judgement.ts";
 
 const PHASES = { S: "Stalled", D: "Stalled", a: "ApplyingChanges" } as const;
 

@@ -8,16 +8,16 @@ import type { Drift } from "../../../../../src/core/drift/drift.ts";
 import {
   hideValues,
   PrivateValues,
-} from "../../../../../src/core/drift/proposals/private-values.ts";
+} from "../../../../../src/core/edits/proposals/private-values.ts";
+import { renderReportMarkdown } from "../../../../../src/core/edits/report/markdown-report.ts";
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
+import { redactEntry } from "../../../../../src/core/model/masking/redaction.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { driftLines } from "../../../../../src/core/report/diff/drift.ts";
-import { driftIdentity } from "../../../../../src/core/report/documents/drift-entries.ts";
-import { redactEntry } from "../../../../../src/core/report/documents/redaction.ts";
-import type { DriftStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeDrift } from "../../../../../src/core/report/entries/drift.ts";
-import { renderReportMarkdown } from "../../../../../src/core/report/markdown-report.ts";
 import { describeDifferences } from "../../../../../src/core/report/messages/differences.ts";
+import { driftIdentity } from "../../../../../src/core/state/status/drift-entries.ts";
+import type { DriftStatus } from "../../../../../src/core/state/status/status-document.ts";
 import { driftReport } from "../../../../support/documents/report-builder.ts";
 import { NOW_MS, stackStatus } from "../../../../support/documents/status-builder.ts";
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
+import { renderReportJson } from "../../../../../src/core/edits/report/json-report.ts";
 import { adoptionDocumentSchema } from "../../../../../src/core/report/documents/adoption-document.ts";
 import { blameSchema } from "../../../../../src/core/report/documents/blame.ts";
 import { consumersSchema } from "../../../../../src/core/report/documents/consumers.ts";
@@ -9,8 +10,7 @@ import { driftReportSchema } from "../../../../../src/core/report/documents/drif
 import { historyDocumentSchema } from "../../../../../src/core/report/documents/history-document.ts";
 import { releaseDocumentSchema } from "../../../../../src/core/report/documents/release-document.ts";
 import { rollbackDocumentSchema } from "../../../../../src/core/report/documents/rollback-document.ts";
-import { statusDocumentSchema } from "../../../../../src/core/report/documents/status-document.ts";
-import { renderReportJson } from "../../../../../src/core/report/json-report.ts";
+import { statusDocumentSchema } from "../../../../../src/core/state/status/status-document.ts";
 import { formatJson } from "../../../../support/documents/format-json.ts";
 import { driftReport } from "../../../../support/documents/report-builder.ts";
 import {

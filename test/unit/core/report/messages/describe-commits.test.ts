@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
-import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeCommitStatuses } from "../../../../../src/core/report/history/commit-status.ts";
 import { childStateOf, summarizeChildren } from "../../../../../src/core/report/status/children.ts";
+import type { StackStatus } from "../../../../../src/core/state/status/status-document.ts";
 import {
   blockerStatus,
   driftStatus,

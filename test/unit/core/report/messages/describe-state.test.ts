@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import type { StackStatus } from "../../../../../src/core/state/status/status-document.ts";
 import {
   blockerStatus,
   objectStatus,

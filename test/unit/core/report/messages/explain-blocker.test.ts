@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { explainBlocker, explainCause } from "../../../../../src/core/report/messages/blockers.ts";
+import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { assessRolledOut } from "../../../../../src/core/rollout/gates/rolled-out.ts";
+import { explainCause } from "../../../../../src/core/state/wording/stalls.ts";
 import { blockerStatus } from "../../../../support/documents/status-builder.ts";
 import { elasticRollout, endpointOf } from "../../../../support/rollout/builders.ts";
 

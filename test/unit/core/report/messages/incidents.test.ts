@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { findIncidentEvents } from "../../../../../src/agent/publish/incident-events.ts";
-import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeCommitStatuses } from "../../../../../src/core/report/history/commit-status.ts";
 import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
 import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
@@ -10,7 +9,8 @@ import {
   summarizeChildren,
   withChildren,
 } from "../../../../../src/core/report/status/children.ts";
-import { assess } from "../../../../../src/core/report/verdict/assessment.ts";
+import type { StackStatus } from "../../../../../src/core/state/status/status-document.ts";
+import { assess } from "../../../../../src/core/state/verdict/assessment.ts";
 import {
   BAD,
   FIX,

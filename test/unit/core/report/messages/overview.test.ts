@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
 import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
-import type { StackGroup } from "../../../../../src/core/report/verdict/effects.ts";
+import type { StackStatus } from "../../../../../src/core/state/status/status-document.ts";
+import type { StackGroup } from "../../../../../src/core/state/verdict/effects.ts";
 import {
   blockerStatus,
   driftStatus,

@@ -2,11 +2,9 @@ import { describe, expect, test } from "vitest";
 import { LEFT_DELETED } from "../../../../../src/core/plan/model/mode.ts";
 import type { OrphanPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { NO_HISTORY } from "../../../../../src/core/plan/model/snapshot.ts";
-import type { StackStatus } from "../../../../../src/core/report/documents/status-document.ts";
-import type {
-  PassSummaryInput,
-  StepResult,
-} from "../../../../../src/core/report/status/summary.ts";
+import type { StepResult } from "../../../../../src/core/plan/model/step-result.ts";
+import type { PassSummaryInput } from "../../../../../src/core/report/status/summary.ts";
+import type { StackStatus } from "../../../../../src/core/state/status/status-document.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import {
   blockerOf,

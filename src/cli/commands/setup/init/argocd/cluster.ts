@@ -1,12 +1,12 @@
+import { LOCAL_CLUSTER } from "../../../../../core/config/surroundings/cluster.ts";
 import {
   type ChosenCluster,
   type ClusterChoice,
   chooseCluster,
   listClusters,
-} from "../../../../../core/config/init/argocd/clusters.ts";
-import type { RenderedTree } from "../../../../../core/config/init/argocd/selection.ts";
-import { NAME_LENGTH_MAX } from "../../../../../core/config/init/draft.ts";
-import { LOCAL_CLUSTER } from "../../../../../core/config/surroundings/cluster.ts";
+} from "../../../../../core/init/argocd/clusters.ts";
+import type { RenderedTree } from "../../../../../core/init/argocd/selection.ts";
+import { NAME_LENGTH_MAX } from "../../../../../core/init/draft.ts";
 import { sortedUnique } from "../../../../../core/model/base/collections.ts";
 import {
   type JsonObject,

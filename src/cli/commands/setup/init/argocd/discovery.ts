@@ -1,12 +1,12 @@
 import { listArgoNamespace } from "../../../../../agent/children/argo-watch.ts";
-import { TOOLS } from "../../../../../core/config/children/tools.ts";
-import { parseExport } from "../../../../../core/config/init/argocd/export.ts";
+import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
+import type { LiveArgo } from "../../../../../core/config/surroundings/objects.ts";
+import { parseExport } from "../../../../../core/init/argocd/export.ts";
 import {
   type ArgoInstallation,
   combineLiveArgo,
   readInstallation,
-} from "../../../../../core/config/init/argocd/installation.ts";
-import type { LiveArgo } from "../../../../../core/config/surroundings/objects.ts";
+} from "../../../../../core/init/argocd/installation.ts";
 import { ClusterError, tolerate } from "../../../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import type { JsonObject } from "../../../../../core/model/object/json.ts";

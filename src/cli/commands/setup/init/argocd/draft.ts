@@ -4,20 +4,17 @@ import {
 } from "../../../../../core/compat/argocd/sync-policy.ts";
 import { describeToolObject } from "../../../../../core/compat/tool.ts";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
+import { entryOf } from "../../../../../core/config/values/entries.ts";
 import type {
   ArgoInstallation,
   LiveApplication,
-} from "../../../../../core/config/init/argocd/installation.ts";
+} from "../../../../../core/init/argocd/installation.ts";
 import {
   findMostCommon,
   hasCredentials,
   listRepositories,
-} from "../../../../../core/config/init/argocd/locations.ts";
-import {
-  type RenderedTree,
-  RootSelection,
-} from "../../../../../core/config/init/argocd/selection.ts";
-import { entryOf } from "../../../../../core/config/values/entries.ts";
+} from "../../../../../core/init/argocd/locations.ts";
+import { type RenderedTree, RootSelection } from "../../../../../core/init/argocd/selection.ts";
 import { SourceError } from "../../../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import { listText } from "../../../../../core/model/base/text.ts";

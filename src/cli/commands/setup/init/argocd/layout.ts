@@ -1,13 +1,13 @@
-import { TOOLS } from "../../../../../core/config/children/tools.ts";
+import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
-import type { LiveApplication } from "../../../../../core/config/init/argocd/installation.ts";
+import { repositoryKey } from "../../../../../core/config/values/git.ts";
+import type { LiveApplication } from "../../../../../core/init/argocd/installation.ts";
 import {
   findMostCommon,
   listRepositories,
   readsFolder,
-} from "../../../../../core/config/init/argocd/locations.ts";
-import { findLiveRoot, type LiveRoot } from "../../../../../core/config/init/root.ts";
-import { repositoryKey } from "../../../../../core/config/values/git.ts";
+} from "../../../../../core/init/argocd/locations.ts";
+import { findLiveRoot, type LiveRoot } from "../../../../../core/init/root.ts";
 import { normalizeFolder } from "../../../../../core/manifests/files/source-tree.ts";
 import { objectAt } from "../../../../../core/model/object/json.ts";
 import type { SourceArgument } from "../../../../../ports/source-locator.ts";

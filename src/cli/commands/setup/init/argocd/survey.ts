@@ -1,13 +1,10 @@
-import type { ConfiguredRoot } from "../../../../../core/compat/roots.ts";
-import { findDroppedFields } from "../../../../../core/config/init/argocd/dropped-fields.ts";
-import type { ArgoInstallation } from "../../../../../core/config/init/argocd/installation.ts";
-import type { RootSelection } from "../../../../../core/config/init/argocd/selection.ts";
-import { buildUnrenderedTree } from "../../../../../core/config/init/argocd/unrendered.ts";
-import { deriveStackName, NAME_LENGTH_MAX } from "../../../../../core/config/init/draft.ts";
-import {
-  findRequiredSettings,
-  withRequiredSettings,
-} from "../../../../../core/config/init/needs.ts";
+import type { ConfiguredRoot } from "../../../../../core/config/roots.ts";
+import { findDroppedFields } from "../../../../../core/init/argocd/dropped-fields.ts";
+import type { ArgoInstallation } from "../../../../../core/init/argocd/installation.ts";
+import type { RootSelection } from "../../../../../core/init/argocd/selection.ts";
+import { buildUnrenderedTree } from "../../../../../core/init/argocd/unrendered.ts";
+import { deriveStackName, NAME_LENGTH_MAX } from "../../../../../core/init/draft.ts";
+import { findRequiredSettings, withRequiredSettings } from "../../../../../core/init/needs.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../../core/model/object/json.ts";
 import { type AdHocStack, buildAdHocConfig } from "../../../../context/ad-hoc-stack.ts";

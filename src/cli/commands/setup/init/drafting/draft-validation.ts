@@ -1,8 +1,8 @@
+import type { ToolName } from "../../../../../core/catalogue/delivery/tool-names.ts";
+import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
 import type { StackConfig } from "../../../../../core/config/agent-config.ts";
-import { TOOLS } from "../../../../../core/config/children/tools.ts";
-import type { StackDraft } from "../../../../../core/config/init/draft.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
-import type { ToolName } from "../../../../../core/manifests/files/conventions.ts";
+import type { StackDraft } from "../../../../../core/init/draft.ts";
 import type { Parsed } from "../../../../../core/model/base/problem.ts";
 import { objectAt } from "../../../../../core/model/object/json.ts";
 import type { CommandOptions } from "../../../../arguments/command.ts";

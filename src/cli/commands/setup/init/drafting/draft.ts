@@ -1,8 +1,8 @@
 import { dirname, isAbsolute, relative } from "node:path";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
-import type { StackDraft } from "../../../../../core/config/init/draft.ts";
-import type { ImportResult } from "../../../../../core/config/init/import.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
+import type { StackDraft } from "../../../../../core/init/draft.ts";
+import type { ImportResult } from "../../../../../core/init/import.ts";
 import type { Manifest } from "../../../../../core/manifests/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../core/model/object/json.ts";
 import type { SourceArgument } from "../../../../../ports/source-locator.ts";

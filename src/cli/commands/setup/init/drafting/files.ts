@@ -1,9 +1,9 @@
 import { basename, dirname, extname, join } from "node:path";
-import { type ClusterDraft, renderDraft } from "../../../../../core/config/init/draft.ts";
-import { Withholding } from "../../../../../core/config/init/withholding.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
 import { parseConfigWith } from "../../../../../core/config/withheld/parser.ts";
 import { DisclosureRule } from "../../../../../core/drift/disclosure/rule.ts";
+import { type ClusterDraft, renderDraft } from "../../../../../core/init/draft.ts";
+import { Withholding } from "../../../../../core/init/withholding.ts";
 import type { Problem } from "../../../../../core/model/base/problem.ts";
 import { textAt } from "../../../../../core/model/object/json.ts";
 import type { CommandContext } from "../../../../context/command-context.ts";

@@ -1,5 +1,5 @@
-import type { ClusterChoice } from "../../../../../core/config/init/argocd/clusters.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
+import type { ClusterChoice } from "../../../../../core/init/argocd/clusters.ts";
 import { shellQuote } from "../../../../../core/model/base/shell-quote.ts";
 import { escapeInvisibleCharacters } from "../../../../../core/model/base/text.ts";
 import { objectAt, textAt, textsAt } from "../../../../../core/model/object/json.ts";

@@ -1,23 +1,23 @@
 import { selectAll } from "../../../../../agent/runtime/selections.ts";
+import type { ToolName } from "../../../../../core/catalogue/delivery/tool-names.ts";
+import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
 import type { Tool } from "../../../../../core/compat/tool.ts";
-import { TOOLS } from "../../../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
-import { withAutomation } from "../../../../../core/config/init/automation.ts";
-import type { StackDraft } from "../../../../../core/config/init/draft.ts";
+import { entryOf } from "../../../../../core/config/values/entries.ts";
+import { withAutomation } from "../../../../../core/init/automation.ts";
+import type { StackDraft } from "../../../../../core/init/draft.ts";
 import {
   copyAsRoot,
   coversCluster,
   findUnappliedObjects,
-} from "../../../../../core/config/init/flux-roots.ts";
+} from "../../../../../core/init/flux-roots.ts";
 import {
   describeRefKeys,
   findLiveRoot,
   type LiveRoot,
   listRootWarnings,
   withRef,
-} from "../../../../../core/config/init/root.ts";
-import { entryOf } from "../../../../../core/config/values/entries.ts";
-import type { ToolName } from "../../../../../core/manifests/files/conventions.ts";
+} from "../../../../../core/init/root.ts";
 import { normalizeFolder } from "../../../../../core/manifests/files/source-tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../../../../core/model/base/errors.ts";
 import { invariant } from "../../../../../core/model/base/invariant.ts";

@@ -1,9 +1,7 @@
 import { expect, test } from "vitest";
 import type { Json, JsonObject } from "../../../../../../src/core/model/object/json.ts";
-import {
-  type Address,
-  findAddresses,
-} from "../../../../../../src/core/rollout/graph/calls/addresses.ts";
+import { findAddresses } from "../../../../../../src/core/rollout/graph/calls/addresses.ts";
+import { type Address } from "../../../../../../src/core/rollout/graph/model/address.ts";
 
 /** A pod of the namespace `shop`, whose only ConfigMap has `data`. */
 function find(container: JsonObject, data: JsonObject = {}): readonly Address[] {
