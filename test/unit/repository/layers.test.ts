@@ -121,6 +121,10 @@ function subjectOf(file: string): string {
   return relative(join(SRC, "core"), file).split("/")[0] ?? "";
 }
 
+function rankOf(file: string): number {
+  return SUBJECTS.indexOf(subjectOf(file));
+}
+
 /** The top-level folder of a simulator file, or `root`. */
 function partOf(file: string): string {
   const [folder = "", ...subpath] = relative(SIMULATOR, file).split("/");
@@ -169,7 +173,6 @@ test("SUBJECTS lists the folders of core", () => {
 });
 
 test("a subject of core imports only those before it, even for types", () => {
-  const rankOf = (file: string): number => SUBJECTS.indexOf(subjectOf(file));
   const upwardImports = coreFiles.flatMap((file) =>
     relativeImportsOf(file)
       .filter((target) => rankOf(target) > rankOf(file))
