@@ -39,54 +39,64 @@ interface Touched {
 
 type RangeCommit = CommitSummary & Touched;
 
+/** What a search has found so far. It stops when its time is up, or Git fails. */
+interface Findings {
+  /** What all commits together touch. */
+  whole?: Touched;
+  /** Newest first. */
+  range?: readonly RangeCommit[] | undefined;
+  declaring: readonly CommitSummary[];
+  /** Those of the newest commits that touch the stack's own files. */
+  readonly outcomes: RenderOutcome[];
+}
+
 /** The commits after `base` that may have changed a stack, oldest first. One new commit needs no history. */
 export async function searchSteps(
-  { ports }: Pick<StackSetup, "ports">,
+  { ports: { clock, source } }: Pick<StackSetup, "ports">,
   walker: CommitWalker,
   search: Search,
 ): Promise<readonly ChangeStep[]> {
-  const { base, head, outcome, render } = search;
-  if (base === head) return toSteps([], [outcome], search);
-  const found: { whole?: Touched; range?: readonly RangeCommit[] | undefined } = {};
-  const outcomes = [outcome];
+  const { base, head, outcome } = search;
+  const found: Findings = { declaring: [], outcomes: [outcome] };
+  if (base === head) return toSteps([], { ...found, declaring: search.findDeclaring([]) }, search);
   async function examine(signal: AbortSignal): Promise<void> {
-    const { parents, ...newest } = await ports.source.readCommit(head);
+    const { parents, ...newest } = await source.readCommit(head);
     // An artifact or a local folder has no parents.
     const isOnlyCommit = parents?.includes(base) ?? true;
     const isOwn = isOnlyCommit && search.isDecidedByRender;
-    const read =
-      isOwn && search.childPaths.size === 0
-        ? undefined
-        : walker.compare(ports.source, [base, head]);
+    const needsFiles = !isOwn || search.childPaths.size > 0;
+    const read = needsFiles ? walker.compare(source, [base, head]) : undefined;
     const whole = describeFiles(await read?.catch(tolerate(SourceError)), search);
     found.whole = { ...whole, isOwn: isOwn || whole.isOwn };
     found.range = isOnlyCommit
       ? [{ commit: head, ...summarizeCommit(newest, search.mask), ...found.whole }]
-      : (await walker.walk(ports.source, [base, head], signal))?.map(({ files, ...each }) => ({
+      : (await walker.walk(source, [base, head], signal))?.map(({ files, ...each }) => ({
           commit: each.id,
           ...summarizeCommit(each, search.mask),
           ...describeFiles(files, search),
         }));
-    if (found.range === undefined || search.findDeclaring(found.range).length > 0) return;
-    for (const { commit } of found.range.filter((each) => each.isOwn).slice(1, COMMITS_MAX)) {
-      const earlier = signal.aborted ? undefined : await render(commit);
+    if (found.range === undefined) return;
+    found.declaring = search.findDeclaring(found.range);
+    const own = found.declaring.length > 0 ? [] : found.range.filter((each) => each.isOwn);
+    for (const { commit } of own.slice(1, COMMITS_MAX)) {
+      const earlier = signal.aborted ? undefined : await search.render(commit);
       if (earlier === undefined) return;
-      outcomes.push(earlier);
+      found.outcomes.push(earlier);
     }
   }
   const limit = { timeoutMs: SEARCH_MS, signal: new AbortController().signal };
-  await withDeadline(ports.clock, limit, examine).catch(tolerate(SourceError));
-  if (found.range !== undefined) return toSteps(found.range, outcomes, search);
-  const { children, isOwn } = found.whole ?? describeFiles(undefined, search);
+  await withDeadline(clock, limit, examine).catch(tolerate(SourceError));
+  return found.range ? toSteps(found.range, found, search) : [toRange(found, search)];
+}
+
+/** One step for commits that cannot be listed. */
+function toRange({ whole }: Findings, search: Search): ChangeStep {
+  const { base, head, isDecidedByRender, outcome } = search;
+  const { children, isOwn } = whole ?? describeFiles(undefined, search);
   // The head may be another team's commit, so neither its message nor its author is shown.
   const cause = { commit: head, subject: "one of these commits", author: "", after: base };
-  return [
-    {
-      cause,
-      children,
-      ...((isOwn || (!search.isDecidedByRender && isRendered(outcome))) && { outcome }),
-    },
-  ];
+  const mayHaveChanged = isOwn || (!isDecidedByRender && isRendered(outcome));
+  return { cause, children, ...(mayHaveChanged && { outcome }) };
 }
 
 /** Without `files`, anything may have changed. */
@@ -95,13 +105,11 @@ function describeFiles(files: TreeChanges | undefined, search: Search): Touched 
   return { isOwn: !files || search.touchesOwn(files), children: touched.map(([name]) => name) };
 }
 
-/** @param outcomes Those of the newest commits that touch the stack's own files. */
 function toSteps(
   range: readonly RangeCommit[],
-  outcomes: readonly RenderOutcome[],
-  { base, findDeclaring, outcome }: Search,
+  { declaring, outcomes }: Findings,
+  { base, outcome }: Search,
 ): readonly ChangeStep[] {
-  const declaring = findDeclaring(range);
   const inRange = range.filter(
     ({ commit, isOwn }) => isOwn || declaring.some((each) => each.commit === commit),
   );

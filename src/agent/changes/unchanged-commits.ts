@@ -1,9 +1,5 @@
-import {
-  isRejected,
-  type LoggedChange,
-  listChangesUpTo,
-  STACK_PREFIX,
-} from "../../core/changes/log.ts";
+import { isRejected, type LoggedChange, listChangesUpTo, STACK_PREFIX } from "../../core/changes/log.ts";
+import { changesItself } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
@@ -68,8 +64,9 @@ export class UnchangedCommits {
 
   /** The commits at which the stack was as at `commit`, newest first. */
   async list(commit: string): Promise<readonly RecentCommit[]> {
+    const { name } = this.#setup.config;
     const recent = await this.readRecent(this.#findHead(commit));
-    const changes = this.#listChanges(commit).filter((each) => this.#isOwn(each));
+    const changes = this.#listChanges(commit).filter((each) => changesItself(each, name));
     const [last] = changes;
     if (last === undefined) return recent.slice(0, 1);
     const { commit: first } = changes.find(({ isInput }) => isInput !== true) ?? {};
@@ -119,14 +116,6 @@ export class UnchangedCommits {
   #listChanges(commit: string): readonly LoggedChange[] {
     const { log } = this.#stack.source.changes;
     return log ? listChangesUpTo(log, commit) : [];
-  }
-
-  /** The declaration of a child is no part of its parent. */
-  #isOwn({ more, objects = [], only }: LoggedChange): boolean {
-    const self = STACK_PREFIX + this.#setup.config.name;
-    if (only === "children") return false;
-    if (objects.length === 0 || more !== undefined) return true;
-    return objects.some(({ id }) => id === self || !id.startsWith(STACK_PREFIX));
   }
 
   /** A child stays at the last commit that touched it, so an ancestor's tip may be newer. */

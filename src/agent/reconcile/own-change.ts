@@ -1,33 +1,33 @@
 import { listChangesUpTo } from "../../core/changes/log.ts";
+import { findOwnChange } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
-import { type StackTree } from "../../core/children/tree.ts";
+import type { StackTree } from "../../core/children/tree.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 
 interface Stack {
   readonly setup: Pick<StackSetup, "config" | "ports">;
-  readonly source: Pick<SourceTracker, "changes" | "desired" | "loader">;
+  readonly source: Pick<SourceTracker, "changes" | "desired">;
   readonly state: { readonly allowsWrites: boolean };
 }
 
 /**
- * The commit with which a parent began to deploy its present objects. Unlike the log, it follows the active
- * revision, so a change that was held belongs to the commit that deploys it.
+ * The commit with which a parent began to deploy its present objects. That is a later one than in the
+ * log if the change was held.
  */
 export function findLastOwnChange(
   { setup: { config, ports }, source, state }: Stack,
   previous: StackStatus["lastOwnChange"],
   tree: Pick<StackTree, "children">,
 ): StackStatus["lastOwnChange"] {
-  const { changes, desired, loader } = source;
+  const { changes, desired } = source;
   if (!declaresChildren(config) || desired === undefined) return previous;
-  const { isComplete, rejected } = tree.children.get(config.name) ?? {};
-  const own = changes.log && listChangesUpTo(changes.log, desired.revision).find((it) => !it.only);
+  const running = changes.log ? listChangesUpTo(changes.log, desired.revision) : [];
+  const { commit = desired.revision, content } = findOwnChange(running, config.name) ?? {};
   // A rejected declaration belongs to no child, so it counts as part of the parent.
-  const unread = isComplete === false ? [rejected, own?.commit] : [];
-  const settings = [config.mode, config.dependsOn, config.gates.healthChecks];
-  const text = JSON.stringify([settings, [loader.digestContent(desired), unread]]);
+  const { isComplete, rejected } = tree.children.get(config.name) ?? {};
+  const text = JSON.stringify([commit, content, isComplete === false && rejected]);
   const digest = ports.digest(text).slice(-16);
   if (digest === previous?.digest) return previous;
   return state.allowsWrites ? { commit: desired.revision, digest } : undefined;

@@ -16,20 +16,14 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Checkout } from "./checkout.ts";
-import {
-  COMPARISON_RETRY_MS,
-  type CompareChildren,
-  Comparer,
-  isKnownChanged,
-  isKnownUnchanged,
-} from "./comparer.ts";
+import { COMPARISON_RETRY_MS, type CompareChildren, Comparer, isKnownChanged, isKnownUnchanged } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 import { ParentRollbackFollower } from "./parent-rollback.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { ReleasedChildren } from "./released-children.ts";
-import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import type { RevisionRestorer } from "./revision-restorer.ts";
+import type { LoadedRevision } from "./revision.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow, findClosedWindow, isClosedNow } from "./window-hold.ts";
@@ -97,8 +91,6 @@ export class Pins {
   #previewedRollback: StoredRollback | undefined;
   /** As last read. It stays while the state is being read again. */
   #storedRollback: StoredRollback | undefined;
-  /** During a rollback, the digest of the tip's own objects, and the tip that brought them. */
-  #tipContent: { readonly digest: string; readonly since: string } | undefined;
   #loadFailure: { readonly key: string; readonly untilMs: number } | undefined;
 
   constructor(setup: StackSetup, deps: PinDeps, parts: Parts) {
@@ -222,7 +214,6 @@ export class Pins {
   ): Promise<boolean> {
     const rollback = this.requestedRollback;
     if (rollback === undefined) return false;
-    if (rendered) this.#trackTipContent(rollback, rendered);
     if (rollback.seen && this.#deps.hasOpenRequest()) return false;
     if (await this.#unpinChangedChildren(rollback, rendered)) return true;
     const reviewed = await this.#withoutInvalidTip(rollback, rendered);
@@ -251,18 +242,6 @@ export class Pins {
       commit: tip,
     });
     return true;
-  }
-
-  /** Whether this tip changes the stack's own objects, which wait for the end of its rollback. */
-  holdsOwnChangeOf(tip: string): boolean {
-    return this.#tipContent?.since === tip;
-  }
-
-  #trackTipContent({ from }: StoredRollback, { checkout, commit }: LoadedRevision): void {
-    const digest = this.#parts.loader.digestContent(checkout.desired);
-    const undone = this.#deps.state.rollouts.find((each) => each.commit === from)?.content;
-    if (digest === undone) this.#tipContent = undefined;
-    else if (digest !== this.#tipContent?.digest) this.#tipContent = { digest, since: commit };
   }
 
   /**

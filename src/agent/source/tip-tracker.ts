@@ -1,4 +1,3 @@
-import { dequal } from "dequal";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { needsDefaultBranch } from "../../core/children/declarations/default-branch.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
@@ -15,8 +14,8 @@ import type { ChartTracker } from "./chart-tracker.ts";
 import { HistoryCheck } from "./history-check.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { RepositoryCheck } from "./repository-check.ts";
-import type { LoadedRevision, LoadResult } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
+import type { LoadedRevision, LoadResult } from "./revision.ts";
 
 /**
  * How long the first render of the tip may take before the last good revision is rendered in
@@ -45,11 +44,9 @@ interface RejectedTip {
   readonly commit: string;
   readonly problems: readonly Problem[];
   /** Set if the errors may go away without a new commit. */
-  readonly retryAtMs: number | undefined;
+  readonly retryAtMs?: number | undefined;
   readonly declarations?: Declarations | undefined;
   readonly readable?: readonly JsonObject[] | undefined;
-  /** The earlier commit that had the same errors and objects, if this process has seen one. */
-  readonly sameAs?: string | undefined;
 }
 
 /** A checkout of the tip that has not been activated yet. */
@@ -106,11 +103,6 @@ export class TipTracker {
   /** The children that the tip declares, as far as it can be read. */
   get declarations(): Declarations | undefined {
     return this.isNewestTip ? this.newest?.checkout.declarations : this.#rejected?.declarations;
-  }
-
-  /** Whether the tip is invalid only because of an earlier commit, and changes none of the stack's own objects. */
-  get inheritsErrors(): boolean {
-    return this.#isRejected && this.#rejected?.sameAs !== undefined;
   }
 
   /** Whether the newest valid revision is of the tip, even if Git has failed since. */
@@ -313,7 +305,7 @@ export class TipTracker {
       if (result === undefined) return;
       if (result.ok) this.newest = result.value;
       if (tip === undefined) return;
-      this.#rejected = result.ok ? undefined : rejectTip(tip, result, this.#rejected);
+      this.#rejected = result.ok ? undefined : { ...result, commit: tip };
       if (tip === this.#unreadableCommit) this.#clearSourceError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -327,15 +319,4 @@ export class TipTracker {
     this.#unreadableCommit = undefined;
     if (this.#deps.errors.clear("source")) this.#deps.queue.requestPass();
   }
-}
-
-function rejectTip(
-  commit: string,
-  { declarations, problems, readable, retryAtMs }: Extract<LoadResult, { ok: false }>,
-  previous: RejectedTip | undefined,
-): RejectedTip {
-  const isSame = dequal([problems, readable], [previous?.problems, previous?.readable]);
-  const earlier = ["", commit].includes(previous?.commit ?? "") ? undefined : previous?.commit;
-  const sameAs = isSame ? (previous?.sameAs ?? earlier) : undefined;
-  return { commit, problems, retryAtMs, declarations, readable, sameAs };
 }

@@ -1,4 +1,5 @@
 import { contentIdOf } from "../../core/changes/content.ts";
+import { leavesItselfAlone } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { PrivateValues } from "../../core/edits/proposals/private-values.ts";
 import { hasGeneratedFields } from "../../core/manifests/inputs/render-digest.ts";
@@ -9,13 +10,7 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { ActivationFacts, LatestFacts } from "../../core/target/facts.ts";
-import {
-  activeOf,
-  chooseTarget,
-  findPin,
-  type Target,
-  type TargetNeed,
-} from "../../core/target/target.ts";
+import { activeOf, chooseTarget, findPin, type Target, type TargetNeed } from "../../core/target/target.ts";
 import { type ChangeFamily, ChangeTracker } from "../changes/tracker.ts";
 import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
@@ -32,10 +27,10 @@ import { type InputOptions, StackInputs } from "./inputs.ts";
 import { LoginRetention } from "./login-retention.ts";
 import { type PinDeps, Pins } from "./pins.ts";
 import { ReleaseRenderer } from "./release-renderer.ts";
-import type { LoadedRevision } from "./revision.ts";
 import { RevisionKeeper } from "./revision-keeper.ts";
 import { RevisionLoader } from "./revision-loader.ts";
 import { RevisionRestorer } from "./revision-restorer.ts";
+import type { LoadedRevision } from "./revision.ts";
 import { StackRenderer, toRenderable } from "./stack-renderer.ts";
 import { type TipDeps, TipTracker } from "./tip-tracker.ts";
 
@@ -223,11 +218,12 @@ export class SourceTracker {
 
   /** Whether the stack does not run its tip, but the tip changes none of its own objects either. */
   get isTipForChildren(): boolean {
-    const rollback = this.pins.requestedRollback;
-    const isAfterRollback = rollback?.seen !== undefined && rollback.seen.commit !== this.tip;
-    return this.#tip.state === "valid"
-      ? isAfterRollback && !rollback.seen?.isHeld && !this.pins.holdsOwnChangeOf(this.tip)
-      : this.#tip.inheritsErrors;
+    const { log } = this.changes;
+    const { seen } = this.pins.requestedRollback ?? {};
+    const isAfterRollback = seen !== undefined && seen.commit !== this.tip && !seen.isHeld;
+    const isKeptBack = this.#tip.state === "valid" ? isAfterRollback : this.problems.length > 0;
+    if (!isKeptBack || log === undefined || !this.changes.hasExamined(this.tip)) return false;
+    return leavesItselfAlone(log, this.#setup.config.name);
   }
 
   /** The values in the active revision that must not be published. */

@@ -4,16 +4,7 @@ import { overlayDeclarations } from "../children/declarations/newest-declaration
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { type DescribeOptions, describeChangedObjects, type Rendered } from "./changed-objects.ts";
-import {
-  type Cause,
-  type ChangeLog,
-  isMadeBy,
-  isRejected,
-  type LoggedChange,
-  limitChanges,
-  OBJECTS_MAX,
-  STACK_PREFIX,
-} from "./log.ts";
+import { type Cause, type ChangeLog, isMadeBy, isRejected, type LoggedChange, limitChanges, OBJECTS_MAX, STACK_PREFIX, UNRECORDED_ID } from "./log.ts";
 
 /** A render that has failed. A parent's has what could still be read. */
 export interface Rejected {
@@ -128,7 +119,7 @@ function describeChildren(
   { changes }: Position,
 ): Effect | undefined {
   const objects = children.slice(0, OBJECTS_MAX).map((name) => ({ id: STACK_PREFIX + name }));
-  const { content = "unknown" } = changes[0] ?? {};
+  const { content = UNRECORDED_ID } = changes[0] ?? {};
   return objects.length > 0 ? { content, objects, only: "children" } : undefined;
 }
 

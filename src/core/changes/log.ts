@@ -7,6 +7,9 @@ import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../state/status/stack-
 /** Among the objects of a change, the prefix of a stack's name. It stands for that stack's declaration. */
 export const STACK_PREFIX = "Stack/";
 
+/** In place of a content id that was not recorded. It equals no other. */
+export const UNRECORDED_ID = "unknown";
+
 /** How many objects a change lists. */
 export const OBJECTS_MAX = 50;
 const CHANGES_MAX = 50;

@@ -1,13 +1,8 @@
 import { changeOf, findRecordedChange } from "../state/status/named-commit.ts";
 import type { RolloutRecord } from "../state/status/rollout-record.ts";
-import {
-  type CommitSummary,
-  EARLIER_COMMITS_MAX,
-  type StackChange,
-  type TrackedChange,
-} from "../state/status/stack-change.ts";
+import { type CommitSummary, EARLIER_COMMITS_MAX, type StackChange, type TrackedChange } from "../state/status/stack-change.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
-import { type ChangeLog, isRejected, type LoggedChange, listChangesUpTo } from "./log.ts";
+import { type ChangeLog, isRejected, type LoggedChange, listChangesUpTo, UNRECORDED_ID } from "./log.ts";
 
 // The views of a stack's log that its status and its rollouts' records have.
 
@@ -45,7 +40,7 @@ function findChangeAt(
       ({ isInput, only }) => isInput !== true && (scope === undefined || only !== "children"),
     ),
   );
-  const digest = changes[0]?.content ?? "unknown";
+  const digest = changes[0]?.content ?? UNRECORDED_ID;
   if (newest === undefined) {
     const recorded = findRecordedChange(records, at);
     return recorded && { ...recorded, through: at, digest };

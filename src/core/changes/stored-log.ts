@@ -2,7 +2,7 @@ import { changeOf } from "../state/status/named-commit.ts";
 import type { RolloutRecord } from "../state/status/rollout-record.ts";
 import type { StackChange } from "../state/status/stack-change.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
-import { type ChangeLog, type LoggedChange, parseChangeLog } from "./log.ts";
+import { type ChangeLog, type LoggedChange, parseChangeLog, UNRECORDED_ID } from "./log.ts";
 
 /**
  * The log in a stack's state. Where that has none, its rollouts and its status give a rough one, which knows
@@ -23,7 +23,7 @@ export function readChangeLog(
   const named = rollback ? undefined : change;
   if (changes.length === 0 || (named && changes.every((each) => each.commit !== named.commit))) {
     const cause = toCause(named ?? { commit: through, subject: "", author: "" });
-    changes.unshift({ ...cause, content: "unknown", arrival: through, seenAt: "" });
+    changes.unshift({ ...cause, content: UNRECORDED_ID, arrival: through, seenAt: "" });
   }
   const arrived = lastChange && { arrival: lastChange.commit, seenAt: lastChange.seenAt ?? "" };
   return {
@@ -34,7 +34,7 @@ export function readChangeLog(
 }
 
 function fromRollout(record: RolloutRecord): LoggedChange {
-  const { commit, content = "unknown", start, trigger, versions } = record;
+  const { commit, content = UNRECORDED_ID, start, trigger, versions } = record;
   const objects = versions.map(({ after, before, id }) => ({
     id,
     ...(before !== null && { before }),

@@ -151,7 +151,8 @@ export function runFakeManager(
     await clock.advance(waitMs);
     await runEnded;
   }
-  onTestFinished(async () => stop());
+  // The script that records the writes of a simulation is no test.
+  if (process.env["VITEST"]) onTestFinished(async () => stop());
 
   /** Sets the configured stacks. With `selected`, only the stacks with those names run. */
   function declare(stacks: Stacks, selected?: readonly string[]): void {

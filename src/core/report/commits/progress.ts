@@ -1,5 +1,6 @@
 import { listChangesIn, listCommitsOf } from "../../changes/authors.ts";
 import { isMadeBy, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
+import { isMereRepair } from "../../changes/own-changes.ts";
 import type { CheckStatus } from "../../state/status/judgement.ts";
 import { changeOf } from "../../state/status/named-commit.ts";
 import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
@@ -82,8 +83,7 @@ export function findProgress(change: LoggedChange, history: LoggedStack): Commit
   const { log, records } = history;
   if (isRejected(change)) return { state: "rejected", cause: change.error, ...NO_OBJECTS };
   const older = log.changes.slice(log.changes.indexOf(change) + 1);
-  const isMereRepair = change.objects?.length === 0 && older.slice(0, 1).some(isRejected);
-  if (isMereRepair) return { state: "unchanged", ...NO_OBJECTS };
+  if (isMereRepair(change, log.changes)) return { state: "unchanged", ...NO_OBJECTS };
   const running = listRunning(history);
   const later = running.slice(0, Math.max(0, running.indexOf(change)));
   const remains = findRemains(change, later, older.find(isOwnChange));

@@ -1,4 +1,10 @@
-import { type ChangedObject, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
+import {
+  type ChangedObject,
+  isRejected,
+  type LoggedChange,
+  mayChange,
+  UNRECORDED_ID,
+} from "../../changes/log.ts";
 
 /**
  * What later changes have left of one object's change. `amended`: the object has changed again, but still has an
@@ -23,7 +29,7 @@ export function isOwnChange(change: LoggedChange): boolean {
 }
 
 export function haveSameResult(a: LoggedChange | undefined, b: LoggedChange | undefined): boolean {
-  return a !== undefined && !["", "unknown"].includes(a.content) && a.content === b?.content;
+  return a !== undefined && !["", UNRECORDED_ID].includes(a.content) && a.content === b?.content;
 }
 
 /**

@@ -5,13 +5,7 @@ import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import { findConfirmation } from "../../state/status/actions.ts";
 import { OTHER_TEAM } from "../../state/status/other-team.ts";
 import type { BlockerStatus, StackStatus } from "../../state/status/status-document.ts";
-import {
-  findContestedId,
-  hasSkippedChange,
-  isOpenDrift,
-  isTipRejected,
-  withoutReady,
-} from "../../state/status/status-predicates.ts";
+import { findContestedId, hasSkippedChange, isOpenDrift, isTipRejected, withoutReady } from "../../state/status/status-predicates.ts";
 import { selectRelevantDrift } from "../../state/verdict/concerns.ts";
 import { isStalled } from "../../state/verdict/stuck-objects.ts";
 import { createObjectNamer } from "../../state/wording/objects.ts";
@@ -75,7 +69,9 @@ function adviseOnConfirmation(stack: StackStatus): Advice | undefined {
 
 function adviseOnApproval(stack: StackStatus): Advice | undefined {
   const approver = findOpenApproval(stack)?.stack;
-  if (approver === undefined) return undefined;
+  // An approval that was given continues after the confirmation, and a missing one is the step after it.
+  const isPruneOnly = withoutReady(stack.objects).every(({ action }) => action === "keep");
+  if (approver === undefined || (isPruneOnly && findConfirmation(stack))) return undefined;
   return {
     parts:
       approver === OTHER_TEAM

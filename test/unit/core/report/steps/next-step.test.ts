@@ -150,6 +150,15 @@ test.each([
     { ...FIGHT, ...gated("2.0.0") },
     /client/,
   ],
+  [
+    "an approval while only a prune waits, and needs its confirmation",
+    {
+      orphans: [ORPHAN],
+      suspended: { manual: true, reason: "", since: "", until: "" },
+      approval: { changes: 1, stack: "shop", content: "a" },
+    },
+    /approve/,
+  ],
   ["a skip that hides no change", { objects: [skipped()] }, /skip/],
   ["a volume that has been mounted since", failing({}, { reason: "FailedMount" }), /volume/],
   ["a range that the next version meets", gated("2.0.0"), /range/],
