@@ -18,7 +18,7 @@ import {
   type Rejected,
   type RenderOutcome,
 } from "../../core/changes/extension.ts";
-import { type ChangeLog, parseChangeLog } from "../../core/changes/log.ts";
+import { type ChangeLog, isRejected, parseChangeLog } from "../../core/changes/log.ts";
 import { describeLastChange } from "../../core/changes/status-fields.ts";
 import { readChangeLog } from "../../core/changes/stored-log.ts";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
@@ -192,6 +192,7 @@ export class ChangeTracker {
     const { base, isAsBefore, isFromGit } = compareTip(log, tip);
     // After a start, a stack that is as before reads no history. A parent's id does not tell that.
     if (isAsBefore && !this.#examined && !declarationsOf(outcome)) return [];
+    const recorded = log.changes.filter((each) => !isRendered(outcome) || !isRejected(each));
     const steps = await searchSteps(this.#setup, family.walker, {
       base: config.parent?.isRemoved === true ? commit : family.skipUnrelated(base),
       head: commit,
@@ -200,7 +201,7 @@ export class ChangeTracker {
       childPaths: family.listChildPaths(declarationsOf(outcome)),
       isDecidedByRender: isFromGit && isRendered(outcome),
       findDeclaring: (range) =>
-        isFromGit ? [] : findDeclaring(range, log, family.listAncestors()),
+        isFromGit ? [] : findDeclaring(range, recorded, family.listAncestors()),
       render: async (earlier) => this.#render({ commit: earlier }),
       mask,
     });

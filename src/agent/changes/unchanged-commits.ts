@@ -1,4 +1,9 @@
-import { isRejected, type LoggedChange, listChangesUpTo, STACK_PREFIX } from "../../core/changes/log.ts";
+import {
+  isRejected,
+  type LoggedChange,
+  listChangesUpTo,
+  STACK_PREFIX,
+} from "../../core/changes/log.ts";
 import { changesItself } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";

@@ -16,14 +16,20 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { Checkout } from "./checkout.ts";
-import { COMPARISON_RETRY_MS, type CompareChildren, Comparer, isKnownChanged, isKnownUnchanged } from "./comparer.ts";
+import {
+  COMPARISON_RETRY_MS,
+  type CompareChildren,
+  Comparer,
+  isKnownChanged,
+  isKnownUnchanged,
+} from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 import { ParentRollbackFollower } from "./parent-rollback.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { ReleasedChildren } from "./released-children.ts";
+import type { LoadedRevision } from "./revision.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
 import type { RevisionRestorer } from "./revision-restorer.ts";
-import type { LoadedRevision } from "./revision.ts";
 import { originOf, RollbackReview } from "./rollback-review.ts";
 import { UpgradeHold, type UpgradeHoldDeps } from "./upgrade-hold.ts";
 import { decideWindow, findClosedWindow, isClosedNow } from "./window-hold.ts";

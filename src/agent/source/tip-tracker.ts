@@ -14,8 +14,8 @@ import type { ChartTracker } from "./chart-tracker.ts";
 import { HistoryCheck } from "./history-check.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import { RepositoryCheck } from "./repository-check.ts";
-import type { RevisionLoader } from "./revision-loader.ts";
 import type { LoadedRevision, LoadResult } from "./revision.ts";
+import type { RevisionLoader } from "./revision-loader.ts";
 
 /**
  * How long the first render of the tip may take before the last good revision is rendered in

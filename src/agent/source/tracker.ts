@@ -10,7 +10,13 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { ActivationFacts, LatestFacts } from "../../core/target/facts.ts";
-import { activeOf, chooseTarget, findPin, type Target, type TargetNeed } from "../../core/target/target.ts";
+import {
+  activeOf,
+  chooseTarget,
+  findPin,
+  type Target,
+  type TargetNeed,
+} from "../../core/target/target.ts";
 import { type ChangeFamily, ChangeTracker } from "../changes/tracker.ts";
 import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
@@ -27,10 +33,10 @@ import { type InputOptions, StackInputs } from "./inputs.ts";
 import { LoginRetention } from "./login-retention.ts";
 import { type PinDeps, Pins } from "./pins.ts";
 import { ReleaseRenderer } from "./release-renderer.ts";
+import type { LoadedRevision } from "./revision.ts";
 import { RevisionKeeper } from "./revision-keeper.ts";
 import { RevisionLoader } from "./revision-loader.ts";
 import { RevisionRestorer } from "./revision-restorer.ts";
-import type { LoadedRevision } from "./revision.ts";
 import { StackRenderer, toRenderable } from "./stack-renderer.ts";
 import { type TipDeps, TipTracker } from "./tip-tracker.ts";
 

@@ -7,14 +7,7 @@ import { once } from "../model/base/memoize.ts";
 import type { CommitSummary } from "../state/status/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
 import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
-import {
-  type ChangeLog,
-  isMadeBy,
-  isRejected,
-  type LoggedChange,
-  mayChange,
-  STACK_PREFIX,
-} from "./log.ts";
+import { type ChangeLog, isMadeBy, type LoggedChange, mayChange, STACK_PREFIX } from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
 export interface Ancestor {
@@ -26,14 +19,14 @@ export interface Ancestor {
 /**
  * The commits that gave a child other settings, from the log of the nearest ancestor that knows of any.
  * @param range The commits since its last tip, newest first.
+ * @param recorded The changes in its own log that are not examined again.
  * @param ancestors From its parent on.
  */
 export function findDeclaring(
   range: readonly CommitSummary[],
-  own: ChangeLog,
+  recorded: readonly LoggedChange[],
   ancestors: readonly Ancestor[],
 ): readonly CommitSummary[] {
-  const valid = own.changes.filter((each) => !isRejected(each));
   for (const { child, log } of ancestors) {
     if (log === undefined) return range;
     const naming = log.changes.filter((each) => mayDeclare(each, child));
@@ -41,8 +34,8 @@ export function findDeclaring(
     if (found.length > 0) return found;
     // A declaration may reach the child after its commit has, as when it waited for an approval.
     const [late] = naming.filter(({ objects }) => objects !== undefined);
-    const isNew = late && late.seenAt >= (valid[0]?.seenAt ?? "");
-    if (isNew && !valid.some((each) => isMadeBy(each, late.commit))) return [late];
+    const isNew = late && late.seenAt >= (recorded[0]?.seenAt ?? "");
+    if (isNew && !recorded.some((each) => isMadeBy(each, late.commit))) return [late];
   }
   return [];
 }

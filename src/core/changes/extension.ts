@@ -4,7 +4,17 @@ import { overlayDeclarations } from "../children/declarations/newest-declaration
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { type DescribeOptions, describeChangedObjects, type Rendered } from "./changed-objects.ts";
-import { type Cause, type ChangeLog, isMadeBy, isRejected, type LoggedChange, limitChanges, OBJECTS_MAX, STACK_PREFIX, UNRECORDED_ID } from "./log.ts";
+import {
+  type Cause,
+  type ChangeLog,
+  isMadeBy,
+  isRejected,
+  type LoggedChange,
+  limitChanges,
+  OBJECTS_MAX,
+  STACK_PREFIX,
+  UNRECORDED_ID,
+} from "./log.ts";
 
 /** A render that has failed. A parent's has what could still be read. */
 export interface Rejected {

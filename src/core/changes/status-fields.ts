@@ -1,8 +1,19 @@
 import { changeOf, findRecordedChange } from "../state/status/named-commit.ts";
 import type { RolloutRecord } from "../state/status/rollout-record.ts";
-import { type CommitSummary, EARLIER_COMMITS_MAX, type StackChange, type TrackedChange } from "../state/status/stack-change.ts";
+import {
+  type CommitSummary,
+  EARLIER_COMMITS_MAX,
+  type StackChange,
+  type TrackedChange,
+} from "../state/status/stack-change.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
-import { type ChangeLog, isRejected, type LoggedChange, listChangesUpTo, UNRECORDED_ID } from "./log.ts";
+import {
+  type ChangeLog,
+  isRejected,
+  type LoggedChange,
+  listChangesUpTo,
+  UNRECORDED_ID,
+} from "./log.ts";
 
 // The views of a stack's log that its status and its rollouts' records have.
 

@@ -5,7 +5,13 @@ import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import { findConfirmation } from "../../state/status/actions.ts";
 import { OTHER_TEAM } from "../../state/status/other-team.ts";
 import type { BlockerStatus, StackStatus } from "../../state/status/status-document.ts";
-import { findContestedId, hasSkippedChange, isOpenDrift, isTipRejected, withoutReady } from "../../state/status/status-predicates.ts";
+import {
+  findContestedId,
+  hasSkippedChange,
+  isOpenDrift,
+  isTipRejected,
+  withoutReady,
+} from "../../state/status/status-predicates.ts";
 import { selectRelevantDrift } from "../../state/verdict/concerns.ts";
 import { isStalled } from "../../state/verdict/stuck-objects.ts";
 import { createObjectNamer } from "../../state/wording/objects.ts";

@@ -74,6 +74,19 @@ test("the commits around an invalid one are recorded once, and the status names 
   expect(agent.listChanges("a").map(([commit]) => commit)).toEqual([first, invalid, later, repair]);
 });
 
+test("a child's rejected declaration does not fail the later commits of its sibling", async () => {
+  const agent = await runParent({
+    ...child("a"),
+    ...child("b"),
+    "b/x.yaml": configMapText("x", "1"),
+  });
+  agent.repository("prod").hasParents = true;
+  await agent.push(child("a", { mode: "misspelt" }));
+  const commit = await agent.push({ "b/x.yaml": configMapText("x", "2") });
+  await agent.clock.advance(10_000);
+  expect(agent.stackOf("prod").rollouts.records[0]).toMatchObject({ commit, outcome: "succeeded" });
+});
+
 test("a rollout does not list a commit that a force-push has dropped", async () => {
   const agent = await start();
   await agent.editState("a", { suspendedSince: "2026-01-01T00:00:00Z" });
