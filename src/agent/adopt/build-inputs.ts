@@ -1,16 +1,13 @@
 import { posix } from "node:path";
-import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { AdoptableDrift, UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import type { EditScope } from "../../core/drift/adopt/built/candidates.ts";
 import { generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
 import { hashesIn } from "../../core/drift/adopt/built/hashes.ts";
 import type { ChartValues } from "../../core/drift/adopt/built/helm-values.ts";
 import { localFilesOf } from "../../core/drift/adopt/built/overlay.ts";
-import {
-  findRenderedField,
-  imageChangeOf,
-  type RenderedField,
-} from "../../core/drift/adopt/built/render-comparison.ts";
+import { findRenderedField, imageChangeOf, type RenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
 import type { SourceText } from "../../core/drift/adopt/built/source-edit.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf } from "../../core/manifests/files/source-tree.ts";
@@ -32,8 +29,7 @@ export interface EditContext {
   readonly draft: DraftCommit;
   readonly sharedFiles: SharedFiles;
   readonly declaration: DeclarationEditor | undefined;
-  /** Set if the stack is declared by an object of Flux or Argo CD. */
-  readonly tool: ToolName | undefined;
+  readonly stack: StackConfig;
 }
 
 /**
@@ -115,8 +111,9 @@ export async function findComputedHashes(
  */
 export async function findValuesFile(
   { path: chartFile, published }: SelectedFile,
-  { draft, sharedFiles }: EditContext,
+  { draft, sharedFiles, stack }: EditContext,
 ): Promise<SourceText | undefined> {
+  if (profileOf(stack).hasValuesFilesInChart) return undefined;
   const { valuesFiles } = draft.helm;
   const folder = published?.valuesFolder ?? folderOf(chartFile);
   const chartDefaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];

@@ -95,7 +95,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     draft.acceptHelmSettings(await declaration.helmSettingsWith(options.helm));
   }
   const search = new EditSearch<D>(
-    { draft, sharedFiles, declaration, tool: setup.config.parent?.tool?.name },
+    { draft, sharedFiles, declaration, stack: setup.config },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
   );
   for (const [unit, unitDrifts] of Map.groupBy(drifts, ({ file }) => renderUnitOf(file))) {
@@ -223,9 +223,9 @@ class EditSearch<D extends AdoptableDrift> {
     field: RenderedField,
     chartFile: SelectedFile,
   ): Promise<SourceEdit | SearchFailure> {
-    const { draft, declaration, tool } = this.#context;
-    // A HelmRelease's values files are part of its chart, so they are not edited.
-    const file = tool === "flux" ? undefined : await findValuesFile(chartFile, this.#context);
+    const { draft, declaration, stack } = this.#context;
+    const { tool } = stack.parent ?? {};
+    const file = await findValuesFile(chartFile, this.#context);
     if ((file ?? declaration) === undefined) return tool ? "declaration" : "no-values-file";
     const values = await readValues(chartFile, draft);
     if (values === undefined) return "render-failed";

@@ -1,14 +1,10 @@
 import { dequal } from "dequal";
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
 import { isLeaf, withLeaf } from "../../core/children/leaves.ts";
 import { withEnvironments } from "../../core/children/settings/environments.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
-import {
-  buildStackTree,
-  listPreloads,
-  type StackTree,
-  type TreeInput,
-} from "../../core/children/tree.ts";
+import { buildStackTree, listPreloads, type StackTree, type TreeInput } from "../../core/children/tree.ts";
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
@@ -17,11 +13,7 @@ import { Memos, memoize, once } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import type { RolloutStart } from "../../core/report/history/children.ts";
-import {
-  type ChildState,
-  childStateOf,
-  summarizeChildren,
-} from "../../core/report/status/children.ts";
+import { type ChildState, childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
 import { readStoredState } from "../../core/state/objects/state-config-map.ts";
 import { keepsRollback } from "../../core/state/records/stored-rollback.ts";
@@ -156,9 +148,9 @@ export class ChildStacks {
     this.starting.onProgress();
   }
 
-  /** Whether the stack is from Argo CD, and is known to have no state, not even under a former name. */
+  /** Whether the stack has a project, and is known to have no state, not even under a former name. */
   isNewApplication({ name, parent }: StackConfig): boolean {
-    if (parent?.tool?.name !== "argocd" || parent.formerName !== undefined) return false;
+    if (!profileOf({ parent }).hasProject || parent?.formerName !== undefined) return false;
     const watch = this.#stateWatch;
     return watch?.owners.has(name) === false && watch.problem === undefined;
   }

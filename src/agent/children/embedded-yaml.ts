@@ -22,8 +22,8 @@ export async function preloadEmbeddedYaml(
     );
     await slices.nextIfOver();
   }
-  for (const { id, body } of toolObjects) {
-    for (const { helm } of id.kind === "Application" ? sourcesOf(body) : []) {
+  for (const { body } of toolObjects) {
+    for (const { helm } of sourcesOf(body)) {
       if (!isJsonObject(helm)) continue;
       const { length } = textAt(helm, "values") ?? "";
       await memos.preload(readHelmValues, helm, async () => offload(length, readHelmValues, helm));

@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { trusts } from "../../core/children/conversion/references.ts";
 import type { Declaration } from "../../core/children/declarations/declarations.ts";
 import { ProjectIndex } from "../../core/children/project-index.ts";
@@ -6,6 +7,7 @@ import { describeRef } from "../../core/config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { fetcherOf } from "./prune-totals.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 import type { StartingRelatives } from "./starting-relatives.ts";
@@ -53,7 +55,8 @@ export class ProjectRelatives {
     const { name, parent } = stack;
     const ancestor = parent?.lineage.find((each) => recordOf(each).isProvisional);
     if (ancestor !== undefined) return { cause: "provisional", stack: ancestor };
-    if (parent?.tool?.name !== "argocd" || tree().toolObjects === undefined) return undefined;
+    if (parent === undefined || !profileOf(stack).hasProject || !tree().toolObjects)
+      return undefined;
     // The last pass of an instance goes on with its old limits.
     const isReplaced = tree().byName.get(name) !== stack && running(name)?.setup.config !== stack;
     if (isReplaced) return { cause: "replaced", stack: parent.name };
@@ -75,7 +78,7 @@ export class ProjectRelatives {
       return undefined;
     }
     if (wait.cause === "unfetched") {
-      for (const name of [wait.stack, this.#fetcherOf(stack).name]) {
+      for (const name of [wait.stack, fetcherOf(stack, this.#lookup.tree().byName).name]) {
         this.#lookup.running(name)?.source.fetchTrigger.fire();
       }
     }
@@ -97,7 +100,7 @@ export class ProjectRelatives {
   }
 
   #admit({ name, parent }: StackConfig): void {
-    if (parent?.tool?.name !== "argocd" || parent.invalid !== undefined) return;
+    if (!profileOf({ parent }).hasProject || parent?.invalid !== undefined) return;
     const declaration = this.#lookup.tree().lastGood.get(name);
     if (declaration !== undefined) this.#admitted.add(declaration);
     // Until the stack has published under these limits, its record is that of earlier ones.
@@ -139,8 +142,9 @@ export class ProjectRelatives {
       (name) => !stack.parent?.lineage.includes(name) && this.#isBehind(name),
     );
     if (behind !== undefined) return { cause: "behind", stack: behind };
-    const fetcher = this.#fetcherOf(declarer);
-    return this.#haveOtherTips(fetcher, this.#fetcherOf(stack))
+    const { byName } = this.#lookup.tree();
+    const fetcher = fetcherOf(declarer, byName);
+    return this.#haveOtherTips(fetcher, fetcherOf(stack, byName))
       ? { cause: "unfetched", stack: fetcher.name }
       : undefined;
   }
@@ -153,12 +157,6 @@ export class ProjectRelatives {
     if (stack === undefined) return isInTransition(name);
     if (stack.errors.get("cluster")?.code === "forbidden") return false;
     return this.#publishedTips.get(stack) !== stack.source.tip;
-  }
-
-  /** The stack or ancestor that fetches the stack's commits. */
-  #fetcherOf(stack: StackConfig): StackConfig {
-    const parent = stack.parent?.sharesCommit && this.#lookup.tree().byName.get(stack.parent.name);
-    return parent ? this.#fetcherOf(parent) : stack;
   }
 
   /** Whether two stacks fetch the same branch, and only one has seen its newest commit. */

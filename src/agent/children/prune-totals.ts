@@ -1,34 +1,14 @@
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
-import {
-  closingOf,
-  environmentKeyOf,
-  isForeignEnvironment,
-} from "../../core/config/environments/settings.ts";
-import type {
-  AwaitedReplacement,
-  FamilyPrunes,
-  StackDeletions,
-} from "../../core/plan/model/family.ts";
+import { closingOf, environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
+import type { AwaitedReplacement, FamilyPrunes, StackDeletions } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import {
-  countPlannedPrunes,
-  exceedsLimit,
-  listDeletions,
-  NO_PRUNES,
-  type PruneCount,
-} from "../../core/plan/prune/limit.ts";
+import { countPlannedPrunes, exceedsLimit, listDeletions, NO_PRUNES, type PruneCount } from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { heldFor } from "../../core/rollout/messages/message.ts";
 import { confirmsPrune } from "../../core/state/objects/state-config-map.ts";
 import { explainKeptByRename } from "./predecessors.ts";
-import {
-  explainUndecidedRemoval,
-  findKeptDependent,
-  findRemovalHold,
-  predatesRollback,
-  type StackLookup,
-} from "./removal-holds.ts";
+import { explainUndecidedRemoval, findKeptDependent, findRemovalHold, predatesRollback, type StackLookup } from "./removal-holds.ts";
 import { findAwaitedReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -187,7 +167,7 @@ export class PruneTotals {
   #familyPrunesFromTotals(config: StackConfig, totals: Totals): FamilyPrunes {
     const ownCount = this.#countOf(config);
     return {
-      confirmingStack: findConfirmingStack(config, this.#lookup.tree().byName),
+      confirmingStack: fetcherOf(config, this.#lookup.tree().byName).name,
       otherOrphans: totals.orphans - (ownCount?.orphans ?? 0),
       otherMembers: totals.members - (ownCount?.members ?? 0),
       limit: this.#lookup.tree().byName.get(rootNameOf(config))?.prune,
@@ -253,12 +233,11 @@ function isBroken({ errors, source }: RunningStack): boolean {
   );
 }
 
-/** The stack on which a user confirms a family's prunes: the highest ancestor at the same commit. */
-export function findConfirmingStack(
+/** The stack or ancestor that fetches a stack's commits. A user confirms the family's prunes there. */
+export function fetcherOf(
   config: StackConfig,
   stacks: Pick<ReadonlyMap<string, StackConfig>, "get">,
-): string {
+): StackConfig {
   const ancestors = (config.parent?.lineage ?? []).flatMap((name) => stacks.get(name) ?? []);
-  return ([...ancestors, config].findLast(({ parent }) => parent?.sharesCommit !== true) ?? config)
-    .name;
+  return [...ancestors, config].findLast(({ parent }) => parent?.sharesCommit !== true) ?? config;
 }

@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { isPlainFolder } from "../../core/children/declarations/plain-folders.ts";
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
@@ -49,7 +50,7 @@ export class StartingRelatives {
   findAwaited(stack: StackConfig): string | undefined {
     const { recordOf, tree } = this.#lookup;
     const { isComplete = true } = tree().toolObjects ?? {};
-    if (stack.parent?.tool?.name !== "argocd" || isComplete) return undefined;
+    if (isComplete || !profileOf(stack).hasProject) return undefined;
     return this.#findUnread(
       stack,
       (each) => !recordOf(each.name).hasFirstResult && !this.#declaresNothing(each),

@@ -10,18 +10,13 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
-import {
-  countPlannedPrunes,
-  listDeletions,
-  NO_PRUNES,
-  type PruneCount,
-} from "../../core/plan/prune/limit.ts";
+import { countPlannedPrunes, listDeletions, NO_PRUNES, type PruneCount } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { ErrorStatus, StackStatus } from "../../core/state/status/status-document.ts";
-import { findConfirmingStack } from "../children/prune-totals.ts";
+import { fetcherOf } from "../children/prune-totals.ts";
 import { readWithheldEdits } from "../disclosure/edit-secret.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";
@@ -119,7 +114,7 @@ function assumeFamily(
 ): void {
   if (config.parent === undefined && !declaresChildren(config)) return;
   planning.family.previewedPrunes = {
-    confirmingStack: findConfirmingStack(config, stacks.current),
+    confirmingStack: fetcherOf(config, stacks.current).name,
     otherOrphans: others.reduce((sum, { orphans }) => sum + orphans, 0),
     otherMembers: others.reduce((sum, { members }) => sum + members, 0),
     limit: stacks.current.get(rootNameOf(config))?.prune,

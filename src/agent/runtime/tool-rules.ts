@@ -1,5 +1,6 @@
-import { GITOPS_TOOL_FACTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
+import { GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import { SOURCE_KINDS } from "../../core/catalogue/delivery/automation.ts";
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { isListedForApply } from "../../core/children/automation/selection.ts";
 import { belongsToTool, ownAndInheritedTools } from "../../core/children/declarations/tools.ts";
 import { isPartOfFlux } from "../../core/compat/flux/left-out.ts";
@@ -9,7 +10,6 @@ import { isExcluded } from "../../core/config/surroundings/model.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
-import { kindKey } from "../../core/model/object/object-id.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
 
 /**
@@ -38,8 +38,6 @@ export function compileToolRules(
 ): Pick<StackRules, "tools" | "suspendedInGit" | "pruneBan"> {
   const tools = ownAndInheritedTools(stack);
   if (tools.length === 0) return {};
-  const toolObjectId = stack.parent?.tool?.id;
-  const isHelmRelease = toolObjectId !== undefined && kindKey(toolObjectId) === HELM_RELEASE;
   const filter = stack.parent?.argocd?.kindFilter;
   return {
     suspendedInGit: stack.parent?.suspendedInGit,
@@ -47,7 +45,7 @@ export function compileToolRules(
     tools: {
       names: tools.map(({ name }) => name),
       toolTrackingPaths: tools.flatMap(({ name }) => GITOPS_TOOL_FACTS[name].trackingPaths),
-      ...(isHelmRelease && {
+      ...(profileOf(stack).isRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),
       explainExclusion: (body) =>

@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 // Source: GetCertificateForConnect in util/cert/cert.go of github.com/argoproj/argo-cd.
 
 import { argoNamespaceOf } from "../../core/compat/argocd/surroundings.ts";
@@ -16,7 +17,7 @@ export function openArgoCertificates(
   stack: StackConfig,
   connect: () => Promise<Pick<ClusterPort, "read">>,
 ): ((url: URL) => Promise<string | undefined>) | undefined {
-  if (stack.parent?.tool?.name !== "argocd") return undefined;
+  if (!profileOf(stack).hasSharedLogins) return undefined;
   const namespace = argoNamespaceOf(stack);
   const id = { group: "", kind: "ConfigMap", namespace, name: TLS_CERTIFICATES_NAME };
   return async ({ hostname }) => {

@@ -4,6 +4,7 @@ import type { CheckOutResult } from "../../agent/source/checkout.ts";
 import { clusterSourcesOf, InputSources } from "../../agent/source/input-sources.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { type RenderableStack, StackRenderer } from "../../agent/source/stack-renderer.ts";
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { isWithin } from "../../core/manifests/files/source-tree.ts";
@@ -92,6 +93,7 @@ async function withSourceErrorsAsProblems(
   run: () => Promise<CheckOutResult>,
 ): Promise<OfflineResult> {
   const declaration = parent?.file ?? `stack ${name}`;
+  const { hasSharedLogins = false } = profileOf({ parent });
   const result = await run().catch((error: unknown): OfflineResult => {
     if (!(error instanceof SourceError)) throw error;
     const isMissingOrSkipped = error.code === "not-found" || error instanceof SkippedSourceError;
@@ -102,7 +104,7 @@ async function withSourceErrorsAsProblems(
         : error;
     }
     const mayHaveSecret =
-      parent.tool?.name === "argocd" && ["unauthorized", "host-key-rejected"].includes(error.code);
+      hasSharedLogins && ["unauthorized", "host-key-rejected"].includes(error.code);
     // The message has its own advice.
     const advice = mayHaveSecret
       ? ", or add a repository Secret of Argo CD, which validate cannot read"
@@ -115,8 +117,7 @@ async function withSourceErrorsAsProblems(
   if (result.ok) return result;
   const problems = result.problems.map((each) => locateChart(each, declaration));
   // A repository Secret of Argo CD may have the login that a chart's server asks for.
-  const needsLogin =
-    parent?.tool?.name === "argocd" && problems.every(({ code }) => code === "LoginRefused");
+  const needsLogin = hasSharedLogins && problems.every(({ code }) => code === "LoginRefused");
   return { ...result, problems, ...(needsLogin && { isUnreachable: true }) };
 }
 

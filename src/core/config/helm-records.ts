@@ -1,5 +1,4 @@
-import { HELM_RELEASE } from "../catalogue/delivery/agents.ts";
-import { kindKey } from "../model/object/object-id.ts";
+import { profileOf } from "../catalogue/profiles/profiles.ts";
 import type { StackConfig } from "./agent-config.ts";
 
 /** The default of `helm upgrade --history-max`. */
@@ -10,9 +9,7 @@ export function helmRecordSettingsOf(stack: StackConfig): {
   readonly record: boolean | undefined;
   readonly maxHistory: number;
 } {
-  const { id } = stack.parent?.tool ?? {};
-  const isHelmRelease = id !== undefined && kindKey(id) === HELM_RELEASE;
-  const { record = isHelmRelease || undefined, maxHistory = HISTORY_DEFAULT } =
+  const { record = profileOf(stack).isRelease, maxHistory = HISTORY_DEFAULT } =
     stack.helmRecords ?? {};
   return { record, maxHistory };
 }

@@ -1,3 +1,4 @@
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { tagRulesOf } from "../../../core/config/git/ref.ts";
 import { openSource, type RepositorySource, type SourceOptions } from "../../git/source.ts";
@@ -40,7 +41,7 @@ export function openArtifactOrRepository(
     artifact,
     tagRules: tagRulesOf(config),
     path,
-    readsCharts: config.conventions === "argocd",
+    readsCharts: hasTrait(config.conventions, "readsChartArtifacts"),
     workDir,
     openRegistry,
     verifier: openVerifier(CONFIG_KEY, artifact.url, artifact.verify, {

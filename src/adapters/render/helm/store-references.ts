@@ -1,3 +1,4 @@
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import { CIPHERTEXT } from "../../../core/manifests/files/ciphertext.ts";
 import {
   findStoreReference,
@@ -21,7 +22,8 @@ export async function checkStoreReferences(
   { helm, conventions }: Pick<RenderContext, "helm" | "conventions">,
 ): Promise<void> {
   const secretFiles = new Set(helm.secretFiles?.map(withoutOptionalPrefix));
-  const checksAllValues = conventions === "argocd" && helm.allowStoreReferences !== true;
+  const checksAllValues =
+    hasTrait(conventions, "hasSecretPlugins") && helm.allowStoreReferences !== true;
   for (const [entry, file] of files) {
     const isSecretFile = secretFiles.has(withoutOptionalPrefix(entry));
     if (!isSecretFile && !checksAllValues) continue;

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { isWithin } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
@@ -15,32 +16,11 @@ import { rejectLfsPointer } from "../build/lfs.ts";
 import type { CommitFileSystem, ResolvedTreePath, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { RemoteInputs } from "../remote/remote-inputs.ts";
-import {
-  readCanonical,
-  serializeCanonical,
-  serializeInlinePlugins,
-  withoutUnquotedMark,
-} from "./canonical.ts";
+import { readCanonical, serializeCanonical, serializeInlinePlugins, withoutUnquotedMark } from "./canonical.ts";
 import { addKsopsComponent } from "./ksops-component.ts";
 import { type Generator, isKsops } from "./ksops-generator.ts";
-import {
-  generateKustomization,
-  readAsFlux,
-  withoutMissingComponents,
-  withStackOverlay,
-} from "./overlay.ts";
-import {
-  type FileFields,
-  isInline,
-  isRemote,
-  KUSTOMIZATION_FILE_FIELDS,
-  PLUGIN_FILE_FIELDS,
-  parseRemoteBase,
-  replaceStrings,
-  stringsAt,
-  valuesAt,
-  withField,
-} from "./references.ts";
+import { generateKustomization, readAsFlux, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
+import { type FileFields, isInline, isRemote, KUSTOMIZATION_FILE_FIELDS, PLUGIN_FILE_FIELDS, parseRemoteBase, replaceStrings, stringsAt, valuesAt, withField } from "./references.ts";
 
 export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
@@ -122,7 +102,8 @@ export class Collector {
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
-    const own = conventions === "flux" ? readAsFlux(kustomization.value) : kustomization.value;
+    const isRewritten = hasTrait(conventions, "readsThroughKustomize");
+    const own = isRewritten ? readAsFlux(kustomization.value) : kustomization.value;
     const value = overlay ? withStackOverlay(own, overlay) : own;
     this.#visitedFolders.add(visitKey(root, undefined));
     await this.#addKustomization(root, { ...kustomization, value }, undefined);

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { compareUtf16 } from "../../../core/model/base/text.ts";
@@ -93,7 +94,7 @@ export function withStackOverlay(
 ): JsonObject {
   const { namespace, namePrefix, nameSuffix, commonAnnotations } = settings;
   const { labels = [], replicas = [] } = settings;
-  const usesKustomizeEdit = conventions === "argocd";
+  const usesKustomizeEdit = hasTrait(conventions, "usesKustomizeEdit");
   const components = [...listOf(kustomization, "components"), ...settings.components];
   const patches = settings.patches.map(({ patch, target, options }) =>
     withoutUndefined({

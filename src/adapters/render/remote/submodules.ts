@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import { isListedRepository } from "../../../core/children/settings/permissions.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
@@ -40,8 +41,8 @@ interface Options {
 
 /** Argo CD reads submodules unless it is told not to. Flux and Lockstep must be told to. */
 export function readsSubmodules({ source, applicationSet }: StackConfig): boolean {
-  const isOfArgo = source.conventions === "argocd" || applicationSet !== undefined;
-  return source.artifact === undefined && (source.submodules ?? isOfArgo);
+  const byDefault = hasTrait(source.conventions, "readsSubmodules") || applicationSet !== undefined;
+  return source.artifact === undefined && (source.submodules ?? byDefault);
 }
 
 /**

@@ -1,4 +1,5 @@
 import { GITOPS_TOOL_FACTS, RESOURCE_SET } from "../../../core/catalogue/delivery/agents.ts";
+import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
 import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { argoNamespaceOf } from "../../../core/compat/argocd/surroundings.ts";
@@ -129,7 +130,7 @@ export function otherAgentAccess(stack: StackConfig): AccessRules {
 
 /** Access to the projects, Secrets and settings in Argo CD's namespace, for the children that it declares. */
 export function argoAccess(stack: StackConfig): AccessRules {
-  if (stack.parent?.tool?.name !== "argocd") return [];
+  if (!profileOf(stack).hasSharedLogins) return [];
   const namespace = argoNamespaceOf(stack);
   const watches = LIVE_SELECTIONS.map(({ apiVersion, kind, name }) => ({
     group: apiVersion.replace(/\/?v[^/]*$/, ""),

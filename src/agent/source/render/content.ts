@@ -1,15 +1,9 @@
-import { type ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
+import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import { chooseAutomation, isListedForApply } from "../../../core/children/automation/selection.ts";
-import {
-  type AutomationNeeds,
-  scanUnreadDeclaration,
-  type UnreadDeclaration,
-} from "../../../core/children/declarations/declarations.ts";
-import {
-  needsDefaultBranch,
-  withDefaultBranch,
-} from "../../../core/children/declarations/default-branch.ts";
+import { type AutomationNeeds, scanUnreadDeclaration, type UnreadDeclaration } from "../../../core/children/declarations/declarations.ts";
+import { needsDefaultBranch, withDefaultBranch } from "../../../core/children/declarations/default-branch.ts";
 import { matchObjectsOfChildren } from "../../../core/children/declarations/subfolders.ts";
 import { toolsNamed } from "../../../core/children/declarations/tools.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
@@ -25,31 +19,14 @@ import { folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
-import type {
-  ParsedFile,
-  ParsedManifest,
-  SkippedInput,
-  SourceFile,
-  Warning,
-} from "../../../core/manifests/manifest.ts";
+import type { ParsedFile, ParsedManifest, SkippedInput, SourceFile, Warning } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
 import { mapInSlices, TimeSlices } from "../../runtime/turns.ts";
-import {
-  type ApplicationSetStack,
-  isApplicationSetStack,
-  renderApplicationSet,
-} from "./application-set.ts";
-import {
-  type ChildContent,
-  type ChildOptions,
-  containsOnlyDeclarations,
-  findChildFolders,
-  findDeclaredPaths,
-  rejectUnexpectedDeclarations,
-} from "./declarations.ts";
+import { type ApplicationSetStack, isApplicationSetStack, renderApplicationSet } from "./application-set.ts";
+import { type ChildContent, type ChildOptions, containsOnlyDeclarations, findChildFolders, findDeclaredPaths, rejectUnexpectedDeclarations } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
 import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
@@ -389,6 +366,7 @@ async function parseSelection(
   readonly markedFiles: readonly string[];
 }> {
   const { cache, commit, conventions, variables } = options;
+  const obeysMarker = hasTrait(conventions, "skipsPlainFiles");
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
   const slots = selection.plain.map((file) => ({
     file,
@@ -414,7 +392,7 @@ async function parseSelection(
     const slot = pendingSlots.get(path);
     pendingSlots.delete(path);
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
-    if (hasSkipMarker && conventions === "argocd") continue;
+    if (hasSkipMarker && obeysMarker) continue;
     const parsed = await parseRendered(output, cache, variables, options);
     if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
       brokenDeclarations.push({ path, text, problems: parsed.problems });
@@ -435,7 +413,7 @@ async function parseSelection(
   dropBuiltTexts(selection, options);
   // A file that was skipped just now has not been parsed.
   function isMarked({ cached }: (typeof slots)[number]): boolean {
-    return conventions === "argocd" && cached?.hasSkipMarker !== false;
+    return obeysMarker && cached?.hasSkipMarker !== false;
   }
   const includedSlots = slots.filter((each) => !isMarked(each));
   const slotsWithObjects = includedSlots.filter(

@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import {
   checkOverrideFile,
   OVERRIDE_FILE,
@@ -88,12 +89,12 @@ export async function selectSource(
 
 async function selectIn(commit: string, options: SourceOptions): Promise<SourceSelection> {
   const { source } = options;
-  const isFlux = options.conventions === "flux";
+  const obeysRules = hasTrait(options.conventions, "readsSourceIgnore");
   const stackEntries = options.isChartOnly === true ? [] : await listStackEntries(commit, options);
   const { fluxRules, ruleProblems } = await readFluxRules(commit, stackEntries, options);
   const hasLinks = stackEntries.some(({ kind }) => kind === "symlink");
   const allEntries = hasLinks ? await source.readRepositoryTree(commit) : stackEntries;
-  const entries = isFlux
+  const entries = obeysRules
     ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
@@ -110,7 +111,7 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     inspectUnrenderedFile(file, options),
   );
   const overrideProblems = await limit.map(
-    isFlux ? [] : selection.overrides,
+    hasTrait(options.conventions, "ignoresOverrideFiles") ? [] : selection.overrides,
     async ({ path, entry }) => {
       const text = await readText(entry, source);
       await takeTurn();
@@ -127,11 +128,11 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     ignored: [
       ...(selection.ignored ?? []),
       ...selection.builds.filter((_, index) => isSkipped[index] === true).map(({ path }) => path),
-      ...(isFlux ? [...fluxRules.keys()] : []).filter((path) => hasManifestExtension({ path })),
+      ...(obeysRules ? [...fluxRules.keys()] : []).filter((path) => hasManifestExtension({ path })),
     ],
     unread: [...selection.unread, ...skippedInputs.flat()],
     problems: [
-      ...(isFlux
+      ...(obeysRules
         ? [
             ...ruleProblems,
             ...explainExcludedPath(selection.problems, stackEntries, fluxRules, options),
@@ -146,7 +147,7 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     hasLinks,
     warnings: [
       ...warnOfUnreadSubmodules(selection),
-      ...(isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : []),
+      ...(obeysRules ? await warnOfDefaultRules(stackEntries, fluxRules, options) : []),
     ],
   };
 }
@@ -265,10 +266,8 @@ async function isSkippedBuild(
   options: SourceOptions,
 ): Promise<boolean> {
   // A published chart comes from a repository or registry, and has no file in Git.
-  if (published !== undefined) return false;
-  if (options.conventions !== "argocd" || isWithin(normalizeFolder(options.path), folderOf(path))) {
-    return false;
-  }
+  if (published !== undefined || !hasTrait(options.conventions, "skipsPlainFiles")) return false;
+  if (isWithin(normalizeFolder(options.path), folderOf(path))) return false;
   return (await readText(entry, options.source)).includes(SKIP_MARKER);
 }
 

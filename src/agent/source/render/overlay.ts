@@ -1,13 +1,10 @@
 import { posix } from "node:path";
 import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
-import {
-  type FileSelection,
-  KUSTOMIZATION_FILE,
-  type SelectedFile,
-} from "../../../core/manifests/files/selection.ts";
+import { type FileSelection, KUSTOMIZATION_FILE, type SelectedFile } from "../../../core/manifests/files/selection.ts";
 import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";
@@ -96,7 +93,8 @@ async function findSkippedInputsInText(
   text: string,
   conventions: ToolName | undefined,
 ): Promise<readonly SkippedInput[]> {
-  if (conventions === "argocd" && text.includes(SKIP_MARKER)) return [{ where: path, fault: null }];
+  const isMarked = hasTrait(conventions, "skipsPlainFiles") && text.includes(SKIP_MARKER);
+  if (isMarked) return [{ where: path, fault: null }];
   if (mayBeEncryptedManifest(text)) return [];
   const parsed = await parseFileAsync({ path, text });
   return parsed.ok && parsed.value.manifests.length === 0 ? parsed.value.skippedInputs : [];

@@ -1,5 +1,6 @@
 import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isSkippedByArgoCd } from "../../../core/manifests/files/argocd-files.ts";
 import { withRenderingInfo } from "../../../core/manifests/inputs/rendering.ts";
@@ -31,12 +32,12 @@ export async function parseRendered(
   const variables = mayUseVariables(output.text) ? stackVariables : undefined;
   const cached = cache.parsed.get(output);
   if (cached !== undefined && cached.variables === variables) return cached.result;
-  const isReadByArgoCd = conventions === "argocd" && output.isBuilt !== true;
+  const isLenient = hasTrait(conventions, "skipsPlainFiles") && output.isBuilt !== true;
   const file = {
     ...output,
     profile,
-    declaresFluxChildren: children?.from.includes("flux"),
-    ...(isReadByArgoCd && { allowsRepeatedKeys: true }),
+    declaresFluxChildren: children && hasTrait(children.from, "readsThroughKustomize"),
+    ...(isLenient && { allowsRepeatedKeys: true }),
   };
   async function parse(text: string): Promise<ParsedText> {
     return file.isBuilt === true
@@ -44,7 +45,7 @@ export async function parseRendered(
       : { result: await parseFileAsync({ ...file, text }, variables), documents: [] };
   }
   const { result: read, documents } = await parse(file.text);
-  const plain = isReadByArgoCd ? skipIfNoManifest(read, output.text) : read;
+  const plain = isLenient ? skipIfNoManifest(read, output.text) : read;
   const pinned: ParsedFile[] = [];
   for (const text of file.pinnedTexts ?? []) pinned.push((await parse(text)).result);
   const parsed = withRenderingInfo(file, plain, pinned);

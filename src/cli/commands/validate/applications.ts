@@ -1,4 +1,5 @@
 import { hasEnvironments } from "../../../agent/environments/set.ts";
+import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import { toolsNamed } from "../../../core/children/declarations/tools.ts";
 import { UNKNOWN_ADDRESS } from "../../../core/compat/argocd/project.ts";
 import { describeToolObject } from "../../../core/compat/tool.ts";
@@ -203,9 +204,9 @@ function isEmptySet(result: StackResult): boolean {
  */
 function mayHideApplications(result: StackResult): boolean {
   const { stack, checkout, skippedBecause } = result;
-  const { parent, children, helm } = stack;
+  const { children, helm } = stack;
   const mayDeclareApplications =
-    toolsNamed(children?.from).length > 0 && parent?.tool?.id.kind !== "HelmRelease";
+    toolsNamed(children?.from).length > 0 && !profileOf(stack).isRelease;
   const hasFailed = !checkout.ok || generatorProblemsOf(result).length > 0;
   const isSkippedChart = skippedBecause !== undefined && helm.chart !== undefined;
   return mayDeclareApplications && hasFailed && !isSkippedChart;

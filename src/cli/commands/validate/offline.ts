@@ -1,3 +1,4 @@
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { once } from "../../../core/model/base/memoize.ts";
@@ -63,7 +64,7 @@ export function withOptionalKeys(
   function fallbackFor({ children, decryption }: StackConfig): object {
     if (repository !== undefined) return { onMissingKey: () => undefined };
     const usesKms = decryption && (decryption.ageKeyFile ?? decryption.secretRef) === undefined;
-    if (!usesKms || children?.from.includes("flux") !== true) return {};
+    if (!usesKms || !hasTrait(children?.from, "decryptsWithKms")) return {};
     return isOffline ? { onMissingKey: warn } : { onUnavailableKey: warn };
   }
   return {

@@ -1,12 +1,6 @@
 import { readLive } from "../../../agent/runtime/reads.ts";
-import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { AgentConfig } from "../../../core/config/agent-config.ts";
-import {
-  type Addition,
-  chooseSourceEntry,
-  findMissingSources,
-  UNSET_VARIABLES,
-} from "../../../core/init/additions.ts";
+import { type Addition, chooseSourceEntry, findMissingSources, UNSET_VARIABLES } from "../../../core/init/additions.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
@@ -15,7 +9,6 @@ import type { CommandContext } from "../command-context.ts";
 import type { DeclaredStacks } from "./declared.ts";
 
 interface Scope {
-  readonly tool: ToolName;
   /** The files of the stack's own repository. */
   readonly entries: readonly TreeEntry[];
   /** Selects the cluster to copy sources from. */
@@ -26,10 +19,9 @@ interface Scope {
 /** Finds the settings for unset variables, and for the Flux sources that the tree lacks. */
 export async function findAdditions(
   { failures, tree }: DeclaredStacks,
-  { config, entries, hasNoCluster, tool }: Scope,
+  { config, entries, hasNoCluster }: Scope,
   context: CommandContext,
 ): Promise<readonly Addition[]> {
-  if (tool !== "flux") return [];
   const problems = [...failures.values()].flatMap((each) =>
     each instanceof SourceError ? [] : each,
   );

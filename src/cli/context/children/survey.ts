@@ -1,4 +1,5 @@
 import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
+import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import type { Declarations } from "../../../core/children/declarations/declarations.ts";
 import { findRefMismatch } from "../../../core/children/declarations/self-declaration.ts";
 import type { StackTree } from "../../../core/children/tree.ts";
@@ -10,23 +11,11 @@ import { repositoryKey } from "../../../core/config/values/git.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
 import { type Addition, withAdditions } from "../../../core/init/additions.ts";
 import type { RenderedTree } from "../../../core/init/argocd/selection.ts";
-import {
-  asksForKms,
-  findAliases,
-  findRequiredSettings,
-  withCloudLogins,
-  withRequiredSettings,
-} from "../../../core/init/needs.ts";
+import { asksForKms, findAliases, findRequiredSettings, withCloudLogins, withRequiredSettings } from "../../../core/init/needs.ts";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
-import {
-  isJsonEqual,
-  type JsonObject,
-  objectAt,
-  textAt,
-  textsAt,
-} from "../../../core/model/object/json.ts";
+import { isJsonEqual, type JsonObject, objectAt, textAt, textsAt } from "../../../core/model/object/json.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
 import { withTip } from "../checkouts.ts";
@@ -223,7 +212,7 @@ function describeDefaultValues(
 function describeMissingKeys(paths: readonly string[], settings: JsonObject): readonly string[] {
   if (paths.length === 0) return [];
   const files = `the SOPS files of ${countText(paths.length, "stack")}, such as ${paths.toSorted()[0]}`;
-  const hint = textsAt(settings, "children", "from").includes("argocd")
+  const hint = hasTrait(textsAt(settings, "children", "from"), "hasSecretPlugins")
     ? "; for KSOPS and helm-secrets, secretRef can name the Secret with the age or PGP key that argocd-repo-server mounts"
     : "";
   return [

@@ -5,7 +5,6 @@ import type { TagRules } from "../../model/versions/tags.ts";
  * follows that tool's row. Code tests a column, never the name of a row.
  */
 export interface Profile {
-  readonly name: "Lockstep" | "Kustomization" | "HelmRelease" | "Application";
   /**
    * How plain files are read. `kubectl` takes `off` and `yes` as booleans. `kustomize` keeps them as
    * strings, and takes unquoted dates as timestamps.
@@ -28,8 +27,8 @@ export interface Profile {
   readonly repeatedObjects: "error" | "last-wins";
   /** The same for an item of a keyed list, such as `env`. Client-side apply accepts it twice. */
   readonly repeatedItems: "error" | "last-wins";
-  /** Whose mark lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
-  readonly forceMark: "flux" | "argocd" | undefined;
+  /** The mark that lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
+  readonly forceMark: "force-key" | "sync-option" | undefined;
   /** Whether `argocd.argoproj.io/ignore-healthcheck` leaves an object out of the stack's health. */
   readonly readsIgnoreHealthMark: boolean;
   /**
@@ -59,6 +58,14 @@ export interface Profile {
    * with `v`, so those then count only if no other matches.
    */
   readonly chartRanges: "helm" | "tags";
+  /** Set if the stack is a Helm release, with Helm's records and marks. */
+  readonly isRelease?: true;
+  /** Set if values files count as part of the chart, so that adoption does not edit them. */
+  readonly hasValuesFilesInChart?: true;
+  /** Set if a project, which any relative may declare, must admit the stack. */
+  readonly hasProject?: true;
+  /** Set if logins and certificates are in the tool's namespace, where one may serve a whole server. */
+  readonly hasSharedLogins?: true;
   /** Set if the stack runs Helm's tests. It comes from the stack's settings, so no row has it. */
   readonly tests?: HelmTests | undefined;
   /** `helm.disableHooks`, which no row has either. */
@@ -83,7 +90,6 @@ export const HOOK_WEIGHT = "helm.sh/hook-weight";
 
 export const PROFILES = {
   Lockstep: {
-    name: "Lockstep",
     yaml: "kubectl",
     fluxObjectYaml: "kustomize",
     hooks: ["argo", "helm"],
@@ -105,7 +111,6 @@ export const PROFILES = {
   },
   // Source: internal/controller in github.com/fluxcd/kustomize-controller.
   Kustomization: {
-    name: "Kustomization",
     yaml: "kustomize",
     fluxObjectYaml: "kustomize",
     hooks: [],
@@ -114,20 +119,20 @@ export const PROFILES = {
     waveKeys: [],
     repeatedObjects: "error",
     repeatedItems: "error",
-    forceMark: "flux",
+    forceMark: "force-key",
     readsIgnoreHealthMark: false,
     substitution: "as-flux",
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: false,
     crdsFollowApplyMethod: false,
     usesStaleChartCopies: false,
+    hasValuesFilesInChart: true,
     defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
     chartRanges: "tags",
   },
   // Source: internal/action in github.com/fluxcd/helm-controller, and pkg/release in github.com/helm/helm.
   HelmRelease: {
-    name: "HelmRelease",
     yaml: "kubectl",
     fluxObjectYaml: "kubectl",
     hooks: ["helm"],
@@ -143,6 +148,8 @@ export const PROFILES = {
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: true,
     usesStaleChartCopies: true,
+    isRelease: true,
+    hasValuesFilesInChart: true,
     namespaceNameLabel: "name",
     defaultRef: "master",
     tags: { versions: "three-numbers", ties: "newest" },
@@ -150,7 +157,6 @@ export const PROFILES = {
   },
   // Source: controller/state.go and gitops-engine/pkg/sync in github.com/argoproj/argo-cd.
   Application: {
-    name: "Application",
     yaml: "kubectl",
     fluxObjectYaml: "kubectl",
     hooks: ["argo", "helm"],
@@ -159,18 +165,20 @@ export const PROFILES = {
     waveKeys: [SYNC_WAVE, HOOK_WEIGHT],
     repeatedObjects: "last-wins",
     repeatedItems: "last-wins",
-    forceMark: "argocd",
+    forceMark: "sync-option",
     readsIgnoreHealthMark: true,
     substitution: "by-field",
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: false,
     usesStaleChartCopies: true,
+    hasProject: true,
+    hasSharedLogins: true,
     defaultRef: "HEAD",
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",
   },
-} as const satisfies Record<Profile["name"], Profile>;
+} as const satisfies Record<string, Profile>;
 
 const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>([
   ["Kustomization", PROFILES.Kustomization],

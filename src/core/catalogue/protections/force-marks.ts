@@ -13,11 +13,11 @@ export const SYNC_OPTIONS_KEY = "argocd.argoproj.io/sync-options";
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-options/#force-sync
  */
 export function hasForceMark(body: JsonObject, { forceMark }: Profile): boolean {
-  if (forceMark === "flux") {
+  if (forceMark === "force-key") {
     return [annotationOf(body, FLUX_FORCE_KEY), labelOf(body, FLUX_FORCE_KEY)].some(
       (value) => value?.toLowerCase() === "enabled",
     );
   }
   const options = annotationOf(body, SYNC_OPTIONS_KEY)?.split(",") ?? [];
-  return forceMark === "argocd" && options.some((each) => each.trim() === "Force=true");
+  return forceMark === "sync-option" && options.some((each) => each.trim() === "Force=true");
 }

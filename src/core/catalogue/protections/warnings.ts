@@ -44,12 +44,12 @@ export function findMarkWarnings(
   return (["annotations", "labels"] as const).flatMap((field) =>
     Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {
       if (typeof value !== "string") return [];
-      if (key === FLUX_FORCE_KEY && profile.forceMark === "flux" && FORCE_VALUE.test(value)) {
+      if (key === FLUX_FORCE_KEY && profile.forceMark === "force-key" && FORCE_VALUE.test(value)) {
         return [];
       }
       if (key === IGNORE_HEALTH_KEY && profile.readsIgnoreHealthMark) return [];
       const isForcedOptions =
-        key === SYNC_OPTIONS_KEY && profile.forceMark === "argocd" && isForced;
+        key === SYNC_OPTIONS_KEY && profile.forceMark === "sync-option" && isForced;
       const what = findWarning(
         { field, key },
         isForcedOptions ? withoutForceOptions(value) : value,

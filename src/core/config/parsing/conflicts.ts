@@ -1,3 +1,5 @@
+import { hasTrait } from "../../catalogue/profiles/traits.ts";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
@@ -6,12 +8,7 @@ import { toolOfRoot } from "../roots.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { type ListenAddress, parseListen } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import {
-  findAdoptBranchConflicts,
-  findBranchConflicts,
-  listStackBranches,
-  NON_BRANCH_REF_KEYS,
-} from "./branch-conflicts.ts";
+import { findAdoptBranchConflicts, findBranchConflicts, listStackBranches, NON_BRANCH_REF_KEYS } from "./branch-conflicts.ts";
 import { describeConflict } from "./issues.ts";
 import { findKindConflicts } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";
@@ -135,8 +132,10 @@ function* findSourceConflicts(stack: RawValue): Conflicts {
     const expected = "git@host:path or ssh://host/path in source.url";
     yield* source.reject(["sshKeyFile", "knownHostsFile"], "needs an SSH URL", expected);
   }
-  if (source.text("conventions") === "argocd") {
-    yield* source.reject(["ignore"], "has no effect with conventions: argocd", "conventions: flux");
+  const conventions = CONVENTIONS.find((each) => each === source.text("conventions"));
+  if (conventions !== undefined && !hasTrait(conventions, "readsSourceIgnore")) {
+    const what = `has no effect with conventions: ${conventions}`;
+    yield* source.reject(["ignore"], what, "conventions: flux");
   }
   if (source.has("secretRef")) {
     const keys = ["tokenFile", "tokenEnv", "githubApp", "sshKeyFile"];

@@ -1,16 +1,12 @@
 import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
+import { hasTrait } from "../../catalogue/profiles/traits.ts";
 import type { FightRules } from "../../drift/fights/fight.ts";
 import type { Warning } from "../../manifests/manifest.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import { valueAt } from "../../model/object/json.ts";
 import { expandReference } from "../../rollout/graph/associations/association-index.ts";
-import type {
-  AgentConfig,
-  GitHubAppConfig,
-  PullRequestConfig,
-  StackConfig,
-} from "../agent-config.ts";
+import type { AgentConfig, GitHubAppConfig, PullRequestConfig, StackConfig } from "../agent-config.ts";
 import { withTagRules } from "../git/ref.ts";
 import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
 import { withSecretAccount } from "../secret-refs.ts";
@@ -91,7 +87,7 @@ function normalise(input: ConfigFile, { json }: LocatedYaml): AgentConfig {
         valueAt(json, "stacks", index, "source", "path") === undefined && { hasOnlyRoots: true }),
       ...(stack.children && clusterMetadata && { clusterMetadata }),
       ...(stack.children && argocd && { argocd }),
-      ...(stack.children?.from.includes("argocd") && { clusterName: input.cluster.name }),
+      ...(hasTrait(stack.children?.from, "namesClusters") && { clusterName: input.cluster.name }),
     })),
   };
 }

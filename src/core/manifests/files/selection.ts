@@ -1,4 +1,5 @@
 import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
+import { hasTrait } from "../../catalogue/profiles/traits.ts";
 import { findReachable, mapValues } from "../../model/base/collections.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
@@ -8,16 +9,7 @@ import { OVERRIDE_FILE } from "./argocd-files.ts";
 import { findLongRules } from "./ignore-lines.ts";
 import { compileIgnoreLine } from "./ignore-rule.ts";
 import type { StackOverlay } from "./overlay.ts";
-import {
-  ancestorsOf,
-  folderOf,
-  isWithin,
-  lastSegmentOf,
-  normalizeFolder,
-  type ResolvedPath,
-  SourceTree,
-  type TreeEntry,
-} from "./source-tree.ts";
+import { ancestorsOf, folderOf, isWithin, lastSegmentOf, normalizeFolder, type ResolvedPath, SourceTree, type TreeEntry } from "./source-tree.ts";
 import { isNonManifestFile } from "./unread-input.ts";
 
 /** Limits for one stack. */
@@ -163,17 +155,16 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     ...findLimitProblems(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
-  // Flux builds each outermost kustomization, and reads only YAML files outside them. Source:
-  // `scanManifests` in kustomize/kustomize_generator.go of github.com/fluxcd/pkg.
-  const isFlux = options.conventions === "flux";
-  const { roots, unused } = isFlux
+  // Source: `scanManifests` in kustomize/kustomize_generator.go of github.com/fluxcd/pkg.
+  const buildsOutermost = hasTrait(options.conventions, "buildsOutermost");
+  const { roots, unused } = buildsOutermost
     ? chooseOutermost(kustomizations)
     : chooseKustomizeRoots(kustomizations, tree);
   const standaloneFiles = files.filter(
-    ({ path }) => !isInsideAny(path, markedFolders) && (!isFlux || /\.ya?ml$/.test(path)),
+    ({ path }) => !isInsideAny(path, markedFolders) && (!buildsOutermost || /\.ya?ml$/.test(path)),
   );
-  // Argo CD reads nothing but the folder's own kustomization.
-  const isBuiltAlone = options.conventions === "argocd" && roots.includes(folder);
+  const isBuiltAlone =
+    hasTrait(options.conventions, "buildsOwnKustomizationOnly") && roots.includes(folder);
   const unbuilt = isBuiltAlone ? [] : unused;
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
@@ -192,7 +183,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   );
   const ignored = [
     ...ignoredPaths.filter((path) => hasManifestExtension({ path }) || isBuildFile(path, options)),
-    ...(isFlux ? files.flatMap(({ path }) => (path.endsWith(".json") ? path : [])) : []),
+    ...(buildsOutermost ? files.flatMap(({ path }) => (path.endsWith(".json") ? path : [])) : []),
   ];
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {

@@ -4,20 +4,13 @@ import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import {
-  type EarlierManifest,
-  findStackWithKey,
-  manifestAtKey,
-  type ObjectHistory,
-  type OwnerLabels,
-  type Snapshot,
-  type StackRules,
-} from "../model/snapshot.ts";
+import { type EarlierManifest, findStackWithKey, manifestAtKey, type ObjectHistory, type OwnerLabels, type Snapshot, type StackRules } from "../model/snapshot.ts";
 
 /** Which stack owns an object, according to its labels. */
 export type Owner =
@@ -200,12 +193,17 @@ export function findOtherGitOpsTool(
   manifest: JsonObject,
   ignoredTools: readonly ToolName[] = [],
 ): OtherGitOpsTool | undefined {
-  const flux = ignoredTools.includes("flux")
-    ? undefined
-    : (findFlux(live, manifest, "Kustomization", "kustomize") ??
-      findFlux(live, manifest, "HelmRelease", "helm"));
-  return flux ?? (ignoredTools.includes("argocd") ? undefined : findArgo(live, manifest));
+  return CONVENTIONS.filter((tool) => !ignoredTools.includes(tool))
+    .map((tool) => FINDERS[tool](live, manifest))
+    .find((found) => found !== undefined);
 }
+
+const FINDERS: Readonly<Record<ToolName, typeof findArgo>> = {
+  flux: (live, manifest) =>
+    findFlux(live, manifest, "Kustomization", "kustomize") ??
+    findFlux(live, manifest, "HelmRelease", "helm"),
+  argocd: findArgo,
+};
 
 function findFlux(
   live: JsonObject,

@@ -1,4 +1,5 @@
 import { escapePathComponent } from "fast-json-patch";
+import { hasTrait } from "../../catalogue/profiles/traits.ts";
 import { matchesSegment } from "../../drift/ownership/fields/pattern.ts";
 import { describeAllowRule } from "../../drift/ownership/rules/allow-rules.ts";
 import { selectsObject } from "../../drift/unmanaged/ignore-scope.ts";
@@ -62,7 +63,7 @@ function listRules(rules: StackRules): readonly PathRule[] {
     // stacks need them.
     ...rules.ignore
       .filter(
-        ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,
+        ({ isPointer }) => isPointer !== true && !hasTrait(rules.tools?.names, "sharesIgnoreRules"),
       )
       .map((rule) => ({ ...rule, where: describeIgnoreRule(rule) })),
     ...rules.allow.flatMap((rule) => {
