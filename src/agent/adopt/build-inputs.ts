@@ -7,7 +7,11 @@ import { generatorFilesOf } from "../../core/drift/adopt/built/generators.ts";
 import { hashesIn } from "../../core/drift/adopt/built/hashes.ts";
 import type { ChartValues } from "../../core/drift/adopt/built/helm-values.ts";
 import { localFilesOf } from "../../core/drift/adopt/built/overlay.ts";
-import { findRenderedField, imageChangeOf, type RenderedField } from "../../core/drift/adopt/built/render-comparison.ts";
+import {
+  findRenderedField,
+  imageChangeOf,
+  type RenderedField,
+} from "../../core/drift/adopt/built/render-comparison.ts";
 import type { SourceText } from "../../core/drift/adopt/built/source-edit.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf } from "../../core/manifests/files/source-tree.ts";

@@ -1,5 +1,5 @@
-import { findInlineValues } from "../../core/children/declarations/inline-values.ts";
 import { findDefinitions } from "../../core/compat/definitions.ts";
+import { findInlineValues } from "../../core/compat/tools/inline-values.ts";
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
 import type { UnadoptedReason } from "../../core/drift/adopt/adoption.ts";
 import {

@@ -4,7 +4,12 @@ import { listConversionWarnings } from "../../core/children/conversion/conversio
 import { isLeaf, withLeaf } from "../../core/children/leaves.ts";
 import { withEnvironments } from "../../core/children/settings/environments.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
-import { buildStackTree, listPreloads, type StackTree, type TreeInput } from "../../core/children/tree.ts";
+import {
+  buildStackTree,
+  listPreloads,
+  type StackTree,
+  type TreeInput,
+} from "../../core/children/tree.ts";
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
@@ -13,7 +18,11 @@ import { Memos, memoize, once } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { Slots } from "../../core/model/base/slots.ts";
 import type { RolloutStart } from "../../core/report/history/children.ts";
-import { type ChildState, childStateOf, summarizeChildren } from "../../core/report/status/children.ts";
+import {
+  type ChildState,
+  childStateOf,
+  summarizeChildren,
+} from "../../core/report/status/children.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
 import { readStoredState } from "../../core/state/objects/state-config-map.ts";
 import { keepsRollback } from "../../core/state/records/stored-rollback.ts";

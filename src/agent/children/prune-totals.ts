@@ -1,14 +1,34 @@
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
-import { closingOf, environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
-import type { AwaitedReplacement, FamilyPrunes, StackDeletions } from "../../core/plan/model/family.ts";
+import {
+  closingOf,
+  environmentKeyOf,
+  isForeignEnvironment,
+} from "../../core/config/environments/settings.ts";
+import type {
+  AwaitedReplacement,
+  FamilyPrunes,
+  StackDeletions,
+} from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { countPlannedPrunes, exceedsLimit, listDeletions, NO_PRUNES, type PruneCount } from "../../core/plan/prune/limit.ts";
+import {
+  countPlannedPrunes,
+  exceedsLimit,
+  listDeletions,
+  NO_PRUNES,
+  type PruneCount,
+} from "../../core/plan/prune/limit.ts";
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { heldFor } from "../../core/rollout/messages/message.ts";
 import { confirmsPrune } from "../../core/state/objects/state-config-map.ts";
 import { explainKeptByRename } from "./predecessors.ts";
-import { explainUndecidedRemoval, findKeptDependent, findRemovalHold, predatesRollback, type StackLookup } from "./removal-holds.ts";
+import {
+  explainUndecidedRemoval,
+  findKeptDependent,
+  findRemovalHold,
+  predatesRollback,
+  type StackLookup,
+} from "./removal-holds.ts";
 import { findAwaitedReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 

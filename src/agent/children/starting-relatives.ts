@@ -1,5 +1,6 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { isPlainFolder } from "../../core/children/declarations/plain-folders.ts";
+import { mayDeclareProjects } from "../../core/compat/argocd/project.ts";
 import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts";
 import { environmentKeyOf, isForeignEnvironment } from "../../core/config/environments/settings.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
@@ -129,7 +130,7 @@ export class StartingRelatives {
     const { index, running } = this.#lookup;
     if (parent.parent?.sharesCommit === true || !index().byParent.has(parent.name)) return;
     const touched = (index().byRoot.get(rootNameOf(parent)) ?? []).flatMap((each) => {
-      if (!descendsFrom(each, parent.name) || !each.children?.from.includes("argocd")) return [];
+      if (!descendsFrom(each, parent.name) || !mayDeclareProjects(each)) return [];
       const footprint = running(each.name)?.source.active?.footprint ?? [];
       return changes.touches(footprint) ? { name: each.name, footprint } : [];
     });

@@ -1,9 +1,5 @@
 import type { Declaration } from "../../core/children/declarations/declarations.ts";
-import {
-  declareToolObject,
-  readToolObject,
-  TOOLS,
-} from "../../core/children/declarations/tools.ts";
+import { declareToolObject } from "../../core/children/declarations/declarations.ts";
 import { withInheritedAccess } from "../../core/children/settings/inheritance.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {
@@ -12,6 +8,7 @@ import {
 } from "../../core/compat/argocd/application-set/pull-requests.ts";
 import { findUrlReadAtPullRequest } from "../../core/compat/argocd/set-mapping.ts";
 import { isSameRepository } from "../../core/compat/repositories.ts";
+import { readToolObject, toolsNamed } from "../../core/compat/tools/tools.ts";
 import { type SourceConfig, toolChildDefaultsOf } from "../../core/config/agent-config.ts";
 import {
   type ListedPullRequest,
@@ -96,8 +93,9 @@ export async function findApplicationCandidates(
     const parsed = await parseFileAsync({ path, text, isBuilt: true });
     if (!parsed.ok) throw new RefusedPullRequest(parsed.problems[0]?.what);
     const { repository, number, headCommit } = pull;
+    const tools = toolsNamed(stack.children?.from);
     return parsed.value.manifests
-      .flatMap((each) => readToolObject(each, [TOOLS.argocd], stack.namespace) ?? [])
+      .flatMap((each) => readToolObject(each, tools, stack.namespace) ?? [])
       .flatMap((each) =>
         declareToolObject({ ...each, environment: { repository, number, headCommit } }),
       );

@@ -10,7 +10,12 @@ import { indexOfKey } from "../../core/manifests/parsing/reassembly.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import { hasJustDroppedChange } from "../../core/plan/desired/rollback.ts";
-import { countPlannedPrunes, listDeletions, NO_PRUNES, type PruneCount } from "../../core/plan/prune/limit.ts";
+import {
+  countPlannedPrunes,
+  listDeletions,
+  NO_PRUNES,
+  type PruneCount,
+} from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import { parseRollback } from "../../core/state/records/stored-rollback.ts";

@@ -1,10 +1,10 @@
 import { GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import { SOURCE_KINDS } from "../../core/catalogue/delivery/automation.ts";
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
-import { isListedForApply } from "../../core/children/automation/selection.ts";
-import { belongsToTool, ownAndInheritedTools } from "../../core/children/declarations/tools.ts";
+import { isListedForApply } from "../../core/compat/content/automation.ts";
 import { isPartOfFlux } from "../../core/compat/flux/left-out.ts";
 import { describeToolObject, NO_PRUNE_REASONS } from "../../core/compat/tool.ts";
+import { belongsToTool, ownAndInheritedTools } from "../../core/compat/tools/tools.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { isExcluded } from "../../core/config/surroundings/model.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";

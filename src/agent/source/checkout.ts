@@ -3,6 +3,7 @@ import {
   type Declarations,
   scanUnreadDeclaration,
 } from "../../core/children/declarations/declarations.ts";
+import { readArgoObjects, withoutExcluded } from "../../core/compat/content/commit-objects.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { compileHealth } from "../../core/config/health-rules.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -23,7 +24,6 @@ import { indexPodTemplatePaths } from "../../core/rollout/restart/rules.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
 import { findHealthProblems, findScriptWarnings } from "../runtime/health-rules.ts";
 import { TimeSlices } from "../runtime/turns.ts";
-import { readArgoObjects, withoutExcluded } from "./render/argo-content.ts";
 import {
   type ContentOptions,
   NO_CONTENT,

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { hasTrait } from "../../core/catalogue/profiles/traits.ts";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { listChangedChildren } from "../../core/children/declarations/newest-declarations.ts";
 import { holdsDeclarations } from "../../core/children/settings/holds.ts";
@@ -148,11 +149,12 @@ export class HeldDeclarations {
   }
 }
 
-/** Only Flux's objects get defaults. A user or `lockstep switch` may have set `suspend`. */
+/** A user or `lockstep switch` may have set `suspend`. */
 function isLiveAs({ body, tool }: ToolObject, live: JsonObject | undefined): boolean {
   const { suspend: _, ...wanted } = objectAt(body, "spec") ?? {};
   const spec = objectAt(live, "spec") ?? null;
-  return spec !== null && isStoredAs(wanted, spec) && (tool === "flux" || isStoredAs(spec, wanted));
+  if (spec === null || !isStoredAs(wanted, spec)) return false;
+  return hasTrait(tool, "getsDefaults") || isStoredAs(spec, wanted);
 }
 
 function isLeaf({ argoObjects = [], children, toolObjects = [] }: Declarations): boolean {

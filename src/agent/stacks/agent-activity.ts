@@ -1,14 +1,14 @@
 import { dequal } from "dequal";
 import { type Controller, GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
-import { ClusterError } from "../../core/model/base/errors.ts";
-import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import {
   type KindActivity,
   leaseExpiryOf,
-  readToolObject,
+  readLiveToolObject,
   runsController,
-} from "../../core/plan/stacks/other-agent.ts";
+} from "../../core/compat/tools/activity.ts";
+import { ClusterError } from "../../core/model/base/errors.ts";
+import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import type { ObjectSelection, ResourceWatch, WatchState } from "../../ports/cluster-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
@@ -142,7 +142,9 @@ export class AgentActivity {
     const states =
       apiVersion === undefined ? [] : [this.#watch({ apiVersion, kind: parseKind(kind).kind })];
     const objects = new Map(
-      states.flatMap((each) => [...each.objects]).map(([key, live]) => [key, readToolObject(live)]),
+      states
+        .flatMap((each) => [...each.objects])
+        .map(([key, live]) => [key, readLiveToolObject(live)]),
     );
     return this.#unknownUnlessSynced(states) ?? { state: "running", title, objects };
   }

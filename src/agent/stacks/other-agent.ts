@@ -1,13 +1,15 @@
 import { dequal } from "dequal";
 import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
-import { predecessorsOf } from "../../core/children/declarations/tools.ts";
+import { APPLIERS } from "../../core/catalogue/delivery/tracking.ts";
 import { type StackTree } from "../../core/children/tree.ts";
+import { findOtherAgentStatus } from "../../core/compat/tools/activity.ts";
+import { predecessorsOf } from "../../core/compat/tools/tools.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
 import type { Warning } from "../../core/manifests/manifest.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import { weakerOf } from "../../core/model/base/mode.ts";
 import { modeRulesOf } from "../../core/plan/model/mode.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
-import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";
 import type { OtherAgentStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -118,7 +120,7 @@ export class OtherAgent {
     const { leftOut } = this.#shared.children.tree.children.get(name) ?? {};
     const owner = parent?.tool?.id ?? leftOut?.find(({ selfDeclaration }) => selfDeclaration)?.id;
     // For a HelmRelease, the renderer compares with Helm's records.
-    const hasInventory = owner?.kind === "Kustomization" || owner?.kind === "Application";
+    const hasInventory = owner !== undefined && APPLIERS.get(owner.kind)?.hasInventory;
     if (hasInventory && mode !== "off" && this.#status === undefined) {
       return this.#leftBehind.readWarnings(owner, snapshot, otherStacks);
     }
@@ -171,4 +173,19 @@ function limitRules(
       : { ...rules, pruneBan, prune: { ...rules.prune, isEnabled: false } };
   if (suspension === undefined) return limited;
   return { ...observingRules(limited, { message: suspension }), suspendedInGit: suspension };
+}
+
+/** The stack's rules while Flux or Argo CD still runs: at most mode `observe`, whatever an annotation says. */
+function observingRules(
+  rules: StackRules,
+  { message }: Pick<OtherAgentStatus, "message">,
+): StackRules {
+  return {
+    ...rules,
+    mode: weakerOf(rules.mode, "observe"),
+    modes: new Map([...rules.modes].map(([kind, mode]) => [kind, weakerOf(mode, "observe")])),
+    modeMax: weakerOf(rules.modeMax ?? "enforce", "observe"),
+    ...(rules.mode !== "observe" && { observeOnlyReason: message }),
+    modeOverride: rules.modeOverride ?? { reason: message, configuredModes: rules },
+  };
 }

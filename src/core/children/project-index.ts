@@ -1,4 +1,4 @@
-import { projectNameOf } from "../compat/argocd/project.ts";
+import { findProjectName, listProjectNames } from "../compat/argocd/project.ts";
 import { argoNamespaceOf } from "../compat/argocd/surroundings.ts";
 import type { StackConfig } from "../config/agent-config.ts";
 import { Index } from "../model/base/collections.ts";
@@ -19,15 +19,13 @@ export class ProjectIndex {
     this.#toolObjects = tree.toolObjects;
     for (const [name, { declarations }] of tree.children) {
       const { argoObjects = [], toolObjects = [] } = declarationsOf(name) ?? {};
-      for (const { id } of toolObjects) {
-        if (id.kind === "AppProject") this.declarers.add(id.name, name);
-      }
+      for (const project of listProjectNames(toolObjects)) this.declarers.add(project, name);
       if (argoObjects.some(({ type }) => type === "settings" || type === "cluster")) {
         this.declarers.add(ALL_PROJECTS, name);
       }
       for (const { name: child, object } of declarations) {
-        if (object?.id.kind !== "Application") continue;
-        this.#projectByStack.set(child, projectNameOf(object));
+        const project = object && findProjectName(object);
+        if (project !== undefined) this.#projectByStack.set(child, project);
       }
     }
   }

@@ -1,9 +1,9 @@
+import { childProfilesOf } from "../catalogue/profiles/profiles.ts";
 import { usesServerSideApply } from "../compat/argocd/sync-policy.ts";
 import type { Successor } from "../drift/ownership/handover.ts";
 import { type JsonObject, textAt } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { RecordedChild } from "../state/records/child-record.ts";
-import { toolsNamed } from "./declarations/tools.ts";
 import { recordedDeclarationOf, restoreDeclaration } from "./settings/record.ts";
 import type { StackTree } from "./tree.ts";
 
@@ -40,9 +40,9 @@ function findRootSuccessor(
 ): Successor | undefined {
   const self = children.get(root)?.leftOut?.find(({ selfDeclaration }) => selfDeclaration);
   if (self !== undefined) return successorOf(self.id, self.selfSpec);
-  const [tool, otherTool] = toolsNamed(stacks.find(({ name }) => name === root)?.children?.from);
-  if (tool === undefined || otherTool !== undefined) return undefined;
-  const kind = tool.name === "flux" ? "Kustomization" : "Application";
+  const from = stacks.find(({ name }) => name === root)?.children?.from;
+  const [kind, otherKind] = childProfilesOf(from).map(({ name }) => name);
+  if (kind === undefined || otherKind !== undefined) return undefined;
   const otherOwners = descendants.flatMap((each) => (each.kind === kind && each.owner) || []);
   return { kind, owner: undefined, otherOwners };
 }

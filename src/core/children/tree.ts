@@ -1,3 +1,4 @@
+import { profileOf } from "../catalogue/profiles/profiles.ts";
 import type { ChildInfo, StackConfig } from "../config/agent-config.ts";
 import { SecretValues } from "../manifests/inputs/secret-values.ts";
 import { invariant } from "../model/base/invariant.ts";
@@ -466,9 +467,8 @@ function findLastGood(
 ): Declaration | undefined {
   const hasSameParent = previous?.byName.get(name)?.parent?.name === parent.name;
   const lastGood = hasSameParent ? previous.lastGood.get(name) : undefined;
-  return lastGood?.tool?.name === "argocd" && isAdmitted?.(lastGood) === false
-    ? undefined
-    : lastGood;
+  const needsAdmission = lastGood && profileOf({ parent: lastGood }).hasProject;
+  return needsAdmission && isAdmitted?.(lastGood) === false ? undefined : lastGood;
 }
 
 /**

@@ -5,6 +5,7 @@ import {
 } from "../config/agent-config.ts";
 import { describeRef, followsBranch } from "../config/git/ref.ts";
 import { repositoryKey, repositoryOrFolderKey, splitAddress } from "../config/values/git.ts";
+import { globToRegexSource } from "../model/base/glob.ts";
 import { type JsonObject, textAt } from "../model/object/json.ts";
 
 export const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
@@ -81,4 +82,26 @@ function refOf({ branch, tag, semver, commit, revision }: SourceConfig): JsonObj
   if (commit !== undefined) return { commit };
   if (tag !== undefined) return { tag };
   return semver === undefined ? { branch } : { semver };
+}
+
+export function isListedRepository(url: string, patterns: readonly string[]): boolean {
+  const name = withoutGitSuffix(url);
+  return (
+    !name.split(/[/:]/).includes("..") &&
+    patterns.some((each) => matchesUrl(splitAddress(each).url, name))
+  );
+}
+
+/**
+ * A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or
+ * `#`.
+ */
+function matchesUrl(pattern: string, url: string): boolean {
+  return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]`)}$`).test(
+    url,
+  );
+}
+
+export function withoutGitSuffix(url: string): string {
+  return url.replace(/\/$/, "").replace(/\.git$/, "");
 }

@@ -7,6 +7,7 @@ import type { Labelled } from "../manifests/stack-labels.ts";
 import type { Memos } from "../model/base/memoize.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
+import { textAt } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
 
@@ -14,6 +15,8 @@ import type { FieldFinding, FieldTable } from "./fields.ts";
 export interface DeclaringKind extends Pick<ObjectId, "group" | "kind"> {
   /** Whether its API group has no other kind, so that any other kind in the group is a typo. */
   readonly isOnlyKindOfGroup: boolean;
+  /** Set if its conversion reads only its parent and the objects that it looks for, and not its siblings. */
+  readonly isSelfContained?: true;
 }
 
 /** Another GitOps tool, whose objects Lockstep reads as declarations of child stacks. */
@@ -133,6 +136,15 @@ interface LeftOut {
 interface InvalidMapping {
   readonly type: "invalid";
   readonly problems: readonly Problem[];
+}
+
+/** The namespace that an object deploys to, even if it cannot be converted. */
+export function targetNamespaceOf({ id, body }: ToolObject): string | undefined {
+  return (
+    textAt(body, "spec", "targetNamespace") ??
+    textAt(body, "spec", "destination", "namespace") ??
+    (id.kind === "HelmRelease" ? id.namespace : undefined)
+  );
 }
 
 /** Names an object in a message: `HelmRelease shop/web`. */

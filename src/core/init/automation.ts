@@ -1,6 +1,6 @@
 import { IMAGE_KINDS } from "../catalogue/delivery/automation.ts";
-import { findServer, isAllowedServer } from "../children/automation/references.ts";
 import type { Declarations } from "../children/declarations/declarations.ts";
+import { findServer, isAllowedServer } from "../compat/content/automation-references.ts";
 import type { StackConfig } from "../config/agent-config.ts";
 import { isRemoteUrl } from "../config/git/address.ts";
 import { entryOf } from "../config/values/entries.ts";

@@ -1,9 +1,9 @@
-import { readToolObject, TOOLS } from "../children/declarations/tools.ts";
 import { sourcesOf } from "../compat/argocd/sources.ts";
 import { combineSurroundings } from "../compat/argocd/surroundings.ts";
 import { describeFinding } from "../compat/fields.ts";
 import { guardSecrets } from "../compat/secrets.ts";
 import type { Tool, ToolObject } from "../compat/tool.ts";
+import { readToolObject, TOOLS } from "../compat/tools/tools.ts";
 import type { StackConfig } from "../config/agent-config.ts";
 import { parseConfig } from "../config/parsing/parser.ts";
 import { withoutUnset } from "../config/values/settings.ts";

@@ -1,6 +1,6 @@
+import { runsController } from "../compat/tools/activity.ts";
 import { rootNameOf } from "../config/agent-config.ts";
 import type { JsonObject } from "../model/object/json.ts";
-import { runsController } from "../plan/stacks/other-agent.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
 import { isAllHeld } from "../state/status/status-predicates.ts";
 import { assess } from "../state/verdict/assessment.ts";

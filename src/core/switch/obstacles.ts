@@ -1,13 +1,13 @@
 import { GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
-import { predecessorsOf } from "../children/declarations/tools.ts";
 import { isAutomated } from "../compat/argocd/sync-policy.ts";
+import { findOtherAgentStatus, readLiveToolObject } from "../compat/tools/activity.ts";
+import { predecessorsOf } from "../compat/tools/tools.ts";
 import { rootNameOf, type StackConfig } from "../config/agent-config.ts";
 import { findRoot } from "../config/roots.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { isStoredAs } from "../plan/desired/live-match.ts";
-import { findOtherAgentStatus, readToolObject } from "../plan/stacks/other-agent.ts";
 import { listObservingRoots } from "./forward.ts";
 import type { SwitchScope } from "./scope.ts";
 import {
@@ -181,7 +181,7 @@ function findStillReconciled(scope: SwitchScope): readonly Problem[] {
   if (spoke !== undefined) return [];
   const objects = new Map(
     scope.deployers.map((each) => {
-      const object = readToolObject(each);
+      const object = readLiveToolObject(each);
       return [
         keyOf(each),
         { ...object, isSuspended: object.isSuspended || scope.moving.has(each) },

@@ -1,13 +1,13 @@
 import { type Controller, GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
 import { type StackTree } from "../children/tree.ts";
 import { replacedIdOf } from "../compat/flux/replaced-object.ts";
+import { readLiveToolObject, runsController } from "../compat/tools/activity.ts";
 import { rootNameOf, type StackConfig } from "../config/agent-config.ts";
 import { type ArgoCluster, findOtherCluster } from "../config/surroundings/cluster.ts";
 import { normalizeFolder } from "../manifests/files/source-tree.ts";
 import { isJsonObject, type JsonObject, numberAt } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../model/object/object-id.ts";
-import { readToolObject, runsController } from "../plan/stacks/other-agent.ts";
 import { isLeftToTool, type Runner, type SwitchRecord } from "../state/records/switch-record.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
 import { type Edit, editOf } from "./edits.ts";
@@ -254,7 +254,7 @@ export class SwitchScope {
       if (parent !== undefined || hasOnlyRoots || this.keys.has(name)) continue;
       const [match, ...others] = this.situation.objects
         .filter((each) => isDeployer(each) && !taken.has(keyOf(each)))
-        .filter((each) => readToolObject(each).paths.includes(normalizeFolder(source.path)));
+        .filter((each) => readLiveToolObject(each).paths.includes(normalizeFolder(source.path)));
       if (match !== undefined && others.length === 0) this.keys.set(name, keyOf(match));
     }
   }

@@ -2,6 +2,7 @@
 // Sources: `Reconcile`, `apply` and `finalizeStatus` in github.com/fluxcd/kustomize-controller, `Reconcile` in
 // github.com/fluxcd/helm-controller, and `canProcessApp` and `createOrUpdateInCluster` in github.com/argoproj/argo-cd.
 
+import { readLiveToolObject } from "../compat/tools/activity.ts";
 import {
   type Json,
   type JsonObject,
@@ -13,7 +14,6 @@ import {
 } from "../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../model/object/live-object.ts";
 import { type ObjectId, type ObjectKey, objectKey } from "../model/object/object-id.ts";
-import { readToolObject } from "../plan/stacks/other-agent.ts";
 import {
   annotationPointer,
   BEFORE_SWITCH,
@@ -83,7 +83,7 @@ export function isArgo(live: JsonObject): boolean {
 }
 
 export function isPaused(live: JsonObject): boolean {
-  return readToolObject(live).isSuspended;
+  return readLiveToolObject(live).isSuspended;
 }
 
 /** The pointers of the pause that the switch has recorded. */

@@ -5,13 +5,9 @@
 
 import {
   type Declaration,
+  declareToolObject,
   readDeclaration,
 } from "../../../src/core/children/declarations/declarations.ts";
-import {
-  declareToolObject,
-  readToolObject,
-  TOOLS,
-} from "../../../src/core/children/declarations/tools.ts";
 import { buildStackTree, childConfigFromRecord } from "../../../src/core/children/tree.ts";
 import { generateApplications } from "../../../src/core/compat/argocd/application-set/applications.ts";
 import {
@@ -19,6 +15,7 @@ import {
   TemplateChart,
 } from "../../../src/core/compat/argocd/application-set/go-templates.ts";
 import { GeneratorError } from "../../../src/core/compat/argocd/application-set/parameters.ts";
+import { readToolObject, TOOLS } from "../../../src/core/compat/tools/tools.ts";
 import { parseExport } from "../../../src/core/init/argocd/export.ts";
 import { parseFile } from "../../../src/core/manifests/parsing/file.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";

@@ -1,8 +1,8 @@
 import { parseSpec } from "../../../src/core/children/declarations/spec.ts";
-import { readToolObject } from "../../../src/core/children/declarations/tools.ts";
 import { FLUX } from "../../../src/core/compat/flux/flux.ts";
 import { sourceKeysOf } from "../../../src/core/compat/repositories.ts";
 import type { ToolObject } from "../../../src/core/compat/tool.ts";
+import { readToolObject } from "../../../src/core/compat/tools/tools.ts";
 import { type StackConfig } from "../../../src/core/config/agent-config.ts";
 import { invariant } from "../../../src/core/model/base/invariant.ts";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { TOOLS } from "../../../src/core/children/declarations/tools.ts";
 import type { FieldRule, FieldTable } from "../../../src/core/compat/fields.ts";
+import { TOOLS } from "../../../src/core/compat/tools/tools.ts";
 import { ROOT } from "./manual.ts";
 
 const INTRODUCTION = `# Flux and Argo CD fields

@@ -16,11 +16,32 @@ import { rejectLfsPointer } from "../build/lfs.ts";
 import type { CommitFileSystem, ResolvedTreePath, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { RemoteInputs } from "../remote/remote-inputs.ts";
-import { readCanonical, serializeCanonical, serializeInlinePlugins, withoutUnquotedMark } from "./canonical.ts";
+import {
+  readCanonical,
+  serializeCanonical,
+  serializeInlinePlugins,
+  withoutUnquotedMark,
+} from "./canonical.ts";
 import { addKsopsComponent } from "./ksops-component.ts";
 import { type Generator, isKsops } from "./ksops-generator.ts";
-import { generateKustomization, readAsFlux, withoutMissingComponents, withStackOverlay } from "./overlay.ts";
-import { type FileFields, isInline, isRemote, KUSTOMIZATION_FILE_FIELDS, PLUGIN_FILE_FIELDS, parseRemoteBase, replaceStrings, stringsAt, valuesAt, withField } from "./references.ts";
+import {
+  generateKustomization,
+  readAsFlux,
+  withoutMissingComponents,
+  withStackOverlay,
+} from "./overlay.ts";
+import {
+  type FileFields,
+  isInline,
+  isRemote,
+  KUSTOMIZATION_FILE_FIELDS,
+  PLUGIN_FILE_FIELDS,
+  parseRemoteBase,
+  replaceStrings,
+  stringsAt,
+  valuesAt,
+  withField,
+} from "./references.ts";
 
 export const KUSTOMIZATION_NAMES = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 

@@ -1,7 +1,4 @@
-import {
-  isListedRepository,
-  withoutGitSuffix,
-} from "../../../core/children/settings/permissions.ts";
+import { isListedRepository, withoutGitSuffix } from "../../../core/compat/repositories.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourceOptions } from "../../git/source.ts";
 import { RemoteAccess } from "./access.ts";

@@ -1,5 +1,4 @@
-import { isListedRepository } from "../../../core/children/settings/permissions.ts";
-import { isSameRepository } from "../../../core/compat/repositories.ts";
+import { isListedRepository, isSameRepository } from "../../../core/compat/repositories.ts";
 import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { repositoryKey } from "../../../core/config/values/git.ts";
 import { gitUrlOf } from "../../../core/manifests/render/published-chart.ts";

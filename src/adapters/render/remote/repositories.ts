@@ -1,5 +1,5 @@
 import { LRUCache } from "lru-cache";
-import { withoutGitSuffix } from "../../../core/children/settings/permissions.ts";
+import { withoutGitSuffix } from "../../../core/compat/repositories.ts";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { parseSshAddress } from "../../../core/config/git/address.ts";
 import { checkTag } from "../../../core/config/values/git.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
-import { isListedRepository } from "../../../core/children/settings/permissions.ts";
+import { isListedRepository } from "../../../core/compat/repositories.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { parseGitmodules, resolveSubmoduleUrl } from "../../../core/config/git/submodules.ts";

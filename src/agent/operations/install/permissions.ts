@@ -1,4 +1,4 @@
-import { ownAndInheritedTools } from "../../../core/children/declarations/tools.ts";
+import { ownAndInheritedTools } from "../../../core/compat/tools/tools.ts";
 import { AccessPolicy, mayReadStack } from "../../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { listHealthCheckRefs } from "../../../core/config/health-checks.ts";

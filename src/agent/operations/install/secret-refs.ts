@@ -1,4 +1,5 @@
-import { ownAndInheritedTools } from "../../../core/children/declarations/tools.ts";
+import { PROFILE_BY_TOOL } from "../../../core/catalogue/profiles/profiles.ts";
+import { ownAndInheritedTools } from "../../../core/compat/tools/tools.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { isSshUrl } from "../../../core/config/git/address.ts";
 import { listSecretUses, type SecretUse } from "../../../core/config/secret-refs.ts";
@@ -34,7 +35,7 @@ function toRules(
   stack: StackConfig,
 ): AccessRule[] {
   const rule = { ...SECRET, namespace, name, verbs: ["get"] };
-  const isOfArgo = ownAndInheritedTools(stack).some((tool) => tool.name === "argocd");
-  const needsHostKeys = isOfArgo && isSshUrl(url);
+  const profiles = ownAndInheritedTools(stack).map((tool) => PROFILE_BY_TOOL[tool.name]);
+  const needsHostKeys = isSshUrl(url) && profiles.some(({ hasSharedLogins }) => hasSharedLogins);
   return needsHostKeys ? [rule, { ...rule, kind: "ConfigMap", name: KNOWN_HOSTS_NAME }] : [rule];
 }

@@ -1,8 +1,8 @@
 import { GITOPS_TOOL_FACTS, RESOURCE_SET } from "../../../core/catalogue/delivery/agents.ts";
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
-import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
 import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { argoNamespaceOf } from "../../../core/compat/argocd/surroundings.ts";
+import { predecessorsOf } from "../../../core/compat/tools/tools.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { TLS_CERTIFICATES_NAME } from "../../../core/config/surroundings/credentials.ts";
 import { LIVE_SELECTIONS } from "../../../core/config/surroundings/objects.ts";

@@ -1,4 +1,8 @@
-import { ARGO_SETTINGS_NAME, type ToolOwner } from "../../../core/catalogue/delivery/tracking.ts";
+import {
+  APPLIERS,
+  ARGO_SETTINGS_NAME,
+  type ToolOwner,
+} from "../../../core/catalogue/delivery/tracking.ts";
 import type { ClusterConfig } from "../../../core/config/agent-config.ts";
 import type { Successor } from "../../../core/drift/ownership/handover.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
@@ -24,7 +28,7 @@ export async function withArgoSettings(
 ): Promise<ReadonlyMap<string, Successor>> {
   const [namespace, ...otherNamespaces] = new Set(
     [...successors.values()].flatMap(({ kind, owner }) =>
-      kind === "Application" && owner ? owner.id.namespace : [],
+      APPLIERS.get(kind)?.hasSettings && owner ? owner.id.namespace : [],
     ),
   );
   if (namespace === undefined) return successors;

@@ -135,9 +135,6 @@ export async function renderApplicationSet(
     return { where, what: `${subject}: ${message}`, expected };
   }
   try {
-    if (stack.children?.from.includes("argocd") !== true) {
-      throw new GeneratorError("the stack reads no Applications", "children.from: [argocd]");
-    }
     const { applications, errors, footprint, warnings, generatedFor } =
       await cache.failures.attempt(`${commit} ${where}`, now, async () =>
         generateAtCommit(commit, stack, options, { select: () => [] }),

@@ -1,14 +1,19 @@
 import type { ToolName } from "../../../core/catalogue/delivery/tool-names.ts";
 import type { Profile } from "../../../core/catalogue/profiles/profiles.ts";
 import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
-import { chooseAutomation, isListedForApply } from "../../../core/children/automation/selection.ts";
-import { type AutomationNeeds, scanUnreadDeclaration, type UnreadDeclaration } from "../../../core/children/declarations/declarations.ts";
-import { needsDefaultBranch, withDefaultBranch } from "../../../core/children/declarations/default-branch.ts";
-import { matchObjectsOfChildren } from "../../../core/children/declarations/subfolders.ts";
-import { toolsNamed } from "../../../core/children/declarations/tools.ts";
+import {
+  scanUnreadDeclaration,
+  type UnreadDeclaration,
+} from "../../../core/children/declarations/declarations.ts";
+import {
+  needsDefaultBranch,
+  withDefaultBranch,
+} from "../../../core/children/declarations/default-branch.ts";
 import { skipsSubfolders } from "../../../core/compat/argocd/own-application.ts";
-import { GROUPS } from "../../../core/compat/flux/names.ts";
-import { replacedIdOf } from "../../../core/compat/flux/replaced-object.ts";
+import {
+  type CommitObjects,
+  divideWithTools,
+} from "../../../core/compat/content/commit-objects.ts";
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
@@ -19,14 +24,30 @@ import { folderOf, isWithin } from "../../../core/manifests/files/source-tree.ts
 import { findNamedFileProblems } from "../../../core/manifests/files/unread-input.ts";
 import type { CommonMetadata } from "../../../core/manifests/inputs/common-metadata.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
-import type { ParsedFile, ParsedManifest, SkippedInput, SourceFile, Warning } from "../../../core/manifests/manifest.ts";
+import type {
+  ParsedFile,
+  ParsedManifest,
+  SkippedInput,
+  SourceFile,
+  Warning,
+} from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
 import { mapInSlices, TimeSlices } from "../../runtime/turns.ts";
-import { type ApplicationSetStack, isApplicationSetStack, renderApplicationSet } from "./application-set.ts";
-import { type ChildContent, type ChildOptions, containsOnlyDeclarations, findChildFolders, findDeclaredPaths, rejectUnexpectedDeclarations } from "./declarations.ts";
+import {
+  type ApplicationSetStack,
+  isApplicationSetStack,
+  renderApplicationSet,
+} from "./application-set.ts";
+import {
+  type ChildContent,
+  type ChildOptions,
+  containsOnlyDeclarations,
+  findChildFolders,
+  findDeclaredPaths,
+  rejectUnexpectedDeclarations,
+} from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
 import { findNamespaceWarnings, withNamespace } from "./namespace.ts";
 import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
@@ -65,11 +86,7 @@ interface BrokenDeclarations {
 }
 
 /** The manifests of a commit, with their validation errors and warnings. */
-export interface ParsedContent {
-  /** The objects of each file. An unchanged file gives the same array as before. */
-  readonly objects: readonly (readonly ParsedManifest[])[];
-  readonly problems: readonly Problem[];
-  readonly warnings: readonly Warning[];
+export interface ParsedContent extends CommitObjects {
   readonly skippedInputs: readonly SkippedInput[];
   /** All secret values that went into the renders, not only decrypted ones. */
   readonly decryptedValues: readonly string[];
@@ -79,7 +96,6 @@ export interface ParsedContent {
   readonly unparsedFiles?: readonly UnreadDeclaration[];
   /** See `DesiredState.ignoredFiles`. */
   readonly ignoredFiles?: readonly string[];
-  readonly automation?: AutomationNeeds;
   readonly footprint: Footprint;
   readonly apiUses: readonly ApiUse[];
 }
@@ -102,60 +118,10 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<ParsedContent> {
-  const whole = await readWithRoots({ ...options, commit, variables });
+  const content = await readWithRoots({ ...options, commit, variables });
   const { stack, policy } = options;
-  if (stack === undefined || toolsNamed(stack.children?.from).length === 0) return whole;
-  const replaced = replacedIdOf(stack);
-  if (replaced?.kind === "HelmRelease") return keepOnlyRelease(whole, replaced);
-  const { content, appliable } = leaveToChildren(whole, stack);
-  const { applied, problems, warnings, needs } = chooseAutomation(
-    { objects: content.objects.flat(), toolDocuments: appliable },
-    stack,
-    (id) => policy?.denyLookup(id, true),
-  );
-  return {
-    ...content,
-    objects: applied.length === 0 ? content.objects : [...content.objects, applied],
-    problems: [...content.problems, ...problems],
-    warnings: [...content.warnings, ...warnings],
-    ...(Object.values(needs).flat().length > 0 && { automation: needs }),
-  };
-}
-
-/** Keeps one HelmRelease, and the sources that it may name. The rest of the folder stays with Flux. */
-function keepOnlyRelease(content: ParsedContent, release: ObjectId): ParsedContent {
-  const toolDocuments = content.children.toolDocuments.filter(
-    ({ id }) => id.group === GROUPS.source || objectKey(id) === objectKey(release),
-  );
-  return { ...content, objects: [], children: { ...content.children, toolDocuments } };
-}
-
-/**
- * Removes what a Flux child reads from the same files. Its sources can still be referred to, because the
- * child may need one of them to start. `appliable` lacks those that the child applies.
- */
-function leaveToChildren(
-  content: ParsedContent,
-  stack: StackConfig,
-): { readonly content: ParsedContent; readonly appliable: readonly ParsedManifest[] } {
-  const { children, objects } = content;
-  const isOfChild = matchObjectsOfChildren(children.toolDocuments, stack);
-  if (isOfChild === undefined) return { content, appliable: children.toolDocuments };
-  const toolDocuments = children.toolDocuments.filter(
-    (each) => !isOfChild(each) || each.id.group === GROUPS.source,
-  );
-  return {
-    content: {
-      ...content,
-      objects: objects.map((file) =>
-        file.some(isOfChild) ? file.filter((each) => !isOfChild(each)) : file,
-      ),
-      children: { ...children, toolDocuments },
-    },
-    appliable: toolDocuments.filter(
-      (each) => !isOfChild(each) || !isListedForApply(each.id, stack),
-    ),
-  };
+  if (stack === undefined) return content;
+  return divideWithTools(content, stack, (id) => policy?.denyLookup(id, true));
 }
 
 async function readWithRoots(options: Reading): Promise<ParsedContent> {
@@ -268,7 +234,6 @@ async function readApplicationSetContent(
   return {
     ...NO_CONTENT,
     ...rendered,
-    problems: [...rendered.problems, ...files.flatMap((each) => (each.ok ? [] : each.problems))],
     children: { ...NO_CONTENT.children, toolDocuments, generatedFor, problems: setProblems },
   };
 }
@@ -287,7 +252,6 @@ async function readResourceSetContent(options: ContentOptions): Promise<ParsedCo
     skippedInputs: inputProblems.map(({ what }) => ({ where, fault: what })),
     children: { ...NO_CONTENT.children, documents, toolDocuments, problems: inputProblems },
     footprint: [],
-    apiUses: [],
   };
 }
 
@@ -339,7 +303,7 @@ async function ownApplicationSkipsSubfolders(
 ): Promise<boolean> {
   const { stack, children, directory } = options;
   if (stack === undefined || stack.parent !== undefined || directory !== undefined) return false;
-  if (children?.from.includes("argocd") !== true) return false;
+  if (!hasTrait(children?.from, "skipsSubfolders")) return false;
   const plain = selection.plain.filter(({ path }) => folderOf(path) === selection.folder);
   const { parsed } = await parseSelection({ ...selection, plain, builds: [] }, options);
   const manifests = parsed.flatMap(objectsOf);

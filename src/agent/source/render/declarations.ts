@@ -2,6 +2,7 @@ import {
   type Declaration,
   type Declarations,
   declaredPathOf,
+  declareToolObject,
   isDeclaration,
   isMisspelledDeclaration,
   readDeclaration,
@@ -14,19 +15,19 @@ import {
   nameFolder,
   withFolderDefaults,
 } from "../../../core/children/declarations/folders.ts";
+import { findRefusedKeys } from "../../../core/children/declarations/spec.ts";
+import type { ToolObject } from "../../../core/compat/tool.ts";
 import {
   checkKindSpelling,
   describeDeclaringKind,
   findSimilarKind,
-} from "../../../core/children/declarations/misspelled-kinds.ts";
-import { findRefusedKeys } from "../../../core/children/declarations/spec.ts";
+} from "../../../core/compat/tools/misspelled-kinds.ts";
 import {
   belongsToTool,
-  declareToolObject,
+  findToolOfKind,
   readToolObject,
   toolsNamed,
-} from "../../../core/children/declarations/tools.ts";
-import type { ToolObject } from "../../../core/compat/tool.ts";
+} from "../../../core/compat/tools/tools.ts";
 import { isInAllow, type StackConfig } from "../../../core/config/agent-config.ts";
 import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
@@ -44,7 +45,7 @@ import {
 import { Memos, memoize } from "../../../core/model/base/memoize.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
-import { kindKey, objectKey } from "../../../core/model/object/object-id.ts";
+import { objectKey } from "../../../core/model/object/object-id.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { reuseIfEqual } from "../../runtime/reuse.ts";
 import { mapInSlices } from "../../runtime/turns.ts";
@@ -195,9 +196,7 @@ export function findProjectViolations(
   const { projects = [] } = allow ?? {};
   if (projects.length === 0) return [];
   const tools = toolsNamed(children?.from);
-  const toolObjects = toolDocuments.filter(({ id }) =>
-    tools.some(({ fieldTables }) => fieldTables.has(kindKey(id))),
-  );
+  const toolObjects = toolDocuments.filter(({ id }) => findToolOfKind(id, tools));
   return [...documents, ...toolObjects].flatMap(({ id: idInGit, location }) => {
     const id = { ...idInGit, namespace: idInGit.namespace || defaultNamespace };
     return projects

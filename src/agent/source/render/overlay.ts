@@ -4,7 +4,11 @@ import { hasTrait } from "../../../core/catalogue/profiles/traits.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
-import { type FileSelection, KUSTOMIZATION_FILE, type SelectedFile } from "../../../core/manifests/files/selection.ts";
+import {
+  type FileSelection,
+  KUSTOMIZATION_FILE,
+  type SelectedFile,
+} from "../../../core/manifests/files/selection.ts";
 import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
 import type { SkippedInput } from "../../../core/manifests/manifest.ts";

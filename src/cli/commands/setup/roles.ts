@@ -1,6 +1,6 @@
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
-import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
 import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { predecessorsOf } from "../../../core/compat/tools/tools.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { type Installation } from "../../../core/config/install/manifests.ts";
 import { EVERY_PERMISSION, rulesByNamespace } from "../../../core/config/install/rbac.ts";

@@ -1,5 +1,5 @@
 import { pause } from "../../../agent/runtime/timers.ts";
-import { predecessorsOf } from "../../../core/children/declarations/tools.ts";
+import { predecessorsOf } from "../../../core/compat/tools/tools.ts";
 import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import { listText, settingDurationText } from "../../../core/model/base/text.ts";

@@ -6,7 +6,7 @@ import { ARGO_CD_ADDONS, KEEL } from "../../../core/catalogue/delivery/automatio
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import { hasForceMark } from "../../../core/catalogue/protections/force-marks.ts";
 import { findProtections } from "../../../core/catalogue/protections/matching.ts";
-import { allowsManager, usesKeel } from "../../../core/children/automation/keel.ts";
+import { allowsManager, usesKeel } from "../../../core/compat/content/keel.ts";
 import type { ToolObject } from "../../../core/compat/tool.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";

@@ -1,8 +1,8 @@
 import { hasEnvironments } from "../../../agent/environments/set.ts";
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
-import { toolsNamed } from "../../../core/children/declarations/tools.ts";
 import { UNKNOWN_ADDRESS } from "../../../core/compat/argocd/project.ts";
 import { describeToolObject } from "../../../core/compat/tool.ts";
+import { toolsNamed } from "../../../core/compat/tools/tools.ts";
 import { isSetStack, type StackConfig } from "../../../core/config/agent-config.ts";
 import { descendsFrom } from "../../../core/config/stack-set.ts";
 import { uniqueBy } from "../../../core/model/base/collections.ts";

@@ -1,6 +1,11 @@
 import { readLive } from "../../../agent/runtime/reads.ts";
 import type { AgentConfig } from "../../../core/config/agent-config.ts";
-import { type Addition, chooseSourceEntry, findMissingSources, UNSET_VARIABLES } from "../../../core/init/additions.ts";
+import {
+  type Addition,
+  chooseSourceEntry,
+  findMissingSources,
+  UNSET_VARIABLES,
+} from "../../../core/init/additions.ts";
 import type { TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import { ClusterError, SourceError, tolerate } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";

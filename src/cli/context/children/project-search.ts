@@ -1,5 +1,5 @@
 import { selectGlobalProjects } from "../../../core/compat/argocd/global-projects.ts";
-import { DEFAULT_PROJECT } from "../../../core/compat/argocd/project.ts";
+import { DEFAULT_PROJECT, listProjectNames } from "../../../core/compat/argocd/project.ts";
 import type { ArgoSettings } from "../../../core/config/surroundings/model.ts";
 import type { LiveArgo } from "../../../core/config/surroundings/objects.ts";
 import type { RenderedTree } from "../../../core/init/argocd/selection.ts";
@@ -122,9 +122,9 @@ export class ProjectSearch {
 
   /** The projects in Git get their global projects from `argocd-cm` at each render. */
   #listUndeclaredGlobals({ tree, declarationsOf }: RenderedTree): readonly string[] {
-    const declared = tree.stacks
-      .flatMap((each) => declarationsOf(each)?.toolObjects ?? [])
-      .flatMap(({ id }) => (id.kind === "AppProject" ? id.name : []));
+    const declared = tree.stacks.flatMap((each) =>
+      listProjectNames(declarationsOf(each)?.toolObjects ?? []),
+    );
     const { globalProjects = [] } = this.#readLiveSettings() ?? {};
     return globalProjects.flatMap(({ projectName }) =>
       declared.includes(projectName) ? [] : projectName,

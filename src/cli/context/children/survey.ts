@@ -11,11 +11,23 @@ import { repositoryKey } from "../../../core/config/values/git.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
 import { type Addition, withAdditions } from "../../../core/init/additions.ts";
 import type { RenderedTree } from "../../../core/init/argocd/selection.ts";
-import { asksForKms, findAliases, findRequiredSettings, withCloudLogins, withRequiredSettings } from "../../../core/init/needs.ts";
+import {
+  asksForKms,
+  findAliases,
+  findRequiredSettings,
+  withCloudLogins,
+  withRequiredSettings,
+} from "../../../core/init/needs.ts";
 import { normalizeFolder, type TreeEntry } from "../../../core/manifests/files/source-tree.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
-import { isJsonEqual, type JsonObject, objectAt, textAt, textsAt } from "../../../core/model/object/json.ts";
+import {
+  isJsonEqual,
+  type JsonObject,
+  objectAt,
+  textAt,
+  textsAt,
+} from "../../../core/model/object/json.ts";
 import type { CommandOptions } from "../../arguments/command.ts";
 import { type AdHocStack, buildAdHocConfig, resolveAdHocStack } from "../ad-hoc-stack.ts";
 import { withTip } from "../checkouts.ts";

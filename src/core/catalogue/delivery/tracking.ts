@@ -42,6 +42,10 @@ export interface Applier {
   readonly isClientSide: boolean;
   /** Kinds that the tool may apply without tracking them, and would prune if they had its marks. */
   readonly untrackedKinds: readonly string[];
+  /** Set if the owner's status lists the objects that it has applied. */
+  readonly hasInventory?: true;
+  /** Set if the marks depend on `argocd-cm`. */
+  readonly hasSettings?: true;
   /** Set if the tool deletes an object whatever owner it names: the mark that prevents this. */
   readonly keepMark?: TrackingMark;
 }
@@ -57,7 +61,7 @@ export const ARGO_SETTINGS_NAME = "argocd-cm";
 
 /** The controller that applies the objects of each kind of owner. */
 export const APPLIERS: ReadonlyMap<string, Applier> = new Map([
-  ["Kustomization", fluxApplier("kustomize")],
+  ["Kustomization", { ...fluxApplier("kustomize"), hasInventory: true }],
   [
     "HelmRelease",
     {
@@ -73,6 +77,8 @@ export const APPLIERS: ReadonlyMap<string, Applier> = new Map([
       keys: [{ field: "annotations", key: TRACKING_ID }],
       marksOf: argoMarksOf,
       isClientSide: true,
+      hasInventory: true,
+      hasSettings: true,
       // The Namespace of `managedNamespaceMetadata` (controller/sync_namespace.go).
       untrackedKinds: ["Namespace"],
     },

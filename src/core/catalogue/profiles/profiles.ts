@@ -1,10 +1,13 @@
 import type { TagRules } from "../../model/versions/tags.ts";
+import type { ToolName } from "../delivery/tool-names.ts";
+import { CONVENTIONS } from "../delivery/tool-names.ts";
 
 /**
  * The rules in which Lockstep, Flux and Argo CD differ. A child that stands for a tool's object
  * follows that tool's row. Code tests a column, never the name of a row.
  */
 export interface Profile {
+  readonly name: "Lockstep" | "Kustomization" | "HelmRelease" | "Application";
   /**
    * How plain files are read. `kubectl` takes `off` and `yes` as booleans. `kustomize` keeps them as
    * strings, and takes unquoted dates as timestamps.
@@ -90,6 +93,7 @@ export const HOOK_WEIGHT = "helm.sh/hook-weight";
 
 export const PROFILES = {
   Lockstep: {
+    name: "Lockstep",
     yaml: "kubectl",
     fluxObjectYaml: "kustomize",
     hooks: ["argo", "helm"],
@@ -111,6 +115,7 @@ export const PROFILES = {
   },
   // Source: internal/controller in github.com/fluxcd/kustomize-controller.
   Kustomization: {
+    name: "Kustomization",
     yaml: "kustomize",
     fluxObjectYaml: "kustomize",
     hooks: [],
@@ -133,6 +138,7 @@ export const PROFILES = {
   },
   // Source: internal/action in github.com/fluxcd/helm-controller, and pkg/release in github.com/helm/helm.
   HelmRelease: {
+    name: "HelmRelease",
     yaml: "kubectl",
     fluxObjectYaml: "kubectl",
     hooks: ["helm"],
@@ -157,6 +163,7 @@ export const PROFILES = {
   },
   // Source: controller/state.go and gitops-engine/pkg/sync in github.com/argoproj/argo-cd.
   Application: {
+    name: "Application",
     yaml: "kubectl",
     fluxObjectYaml: "kubectl",
     hooks: ["argo", "helm"],
@@ -178,7 +185,7 @@ export const PROFILES = {
     tags: { versions: "any", ties: "first-name" },
     chartRanges: "tags",
   },
-} as const satisfies Record<string, Profile>;
+} as const satisfies Record<Profile["name"], Profile>;
 
 const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>([
   ["Kustomization", PROFILES.Kustomization],
@@ -187,6 +194,17 @@ const PROFILES_BY_KIND: ReadonlyMap<string, Profile> = new Map<string, Profile>(
   ["Application", PROFILES.Application],
   ["ApplicationSet", PROFILES.Application],
 ]);
+
+/** The profile of the object by which each tool applies a folder. */
+export const PROFILE_BY_TOOL: Readonly<Record<ToolName, Profile>> = {
+  flux: PROFILES.Kustomization,
+  argocd: PROFILES.Application,
+};
+
+/** The profiles that the children of a stack with this `children.from` may have. */
+export function childProfilesOf(from: readonly string[] = []): readonly Profile[] {
+  return CONVENTIONS.flatMap((tool) => (from.includes(tool) ? PROFILE_BY_TOOL[tool] : []));
+}
 
 /** The part of a stack's configuration that selects its profile. */
 interface ProfiledStack {

@@ -13,6 +13,10 @@ const TOOL_BY_TRAIT = {
   ignoresOverrideFiles: "flux",
   /** Decrypts with the cloud identity of its pod. */
   decryptsWithKms: "flux",
+  /** The API server adds defaults to the `spec` of its objects. */
+  getsDefaults: "flux",
+  /** Reads subfolders only if the object asks for it. */
+  skipsSubfolders: "argocd",
   /** Skips a plain file that has the skip marker, or does not look like a manifest. It accepts repeated keys. */
   skipsPlainFiles: "argocd",
   /** Reads nothing else in a folder that has a kustomization. */

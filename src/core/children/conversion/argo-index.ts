@@ -1,4 +1,6 @@
 import { dequal } from "dequal";
+import { profileOf } from "../../catalogue/profiles/profiles.ts";
+import { mayDeclareProjects } from "../../compat/argocd/project.ts";
 import { findQualifiedObjects } from "../../compat/argocd/qualified-names.ts";
 import {
   argoNamespaceOf,
@@ -14,7 +16,7 @@ import { findProjectDenial } from "../../config/values/project-limits.ts";
 import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { Declarations } from "../declarations/declarations.ts";
-import { declareToolObject } from "../declarations/tools.ts";
+import { declareToolObject } from "../declarations/declarations.ts";
 import type { ChildConfig } from "../settings/inheritance.ts";
 import type { NameInput } from "../settings/names.ts";
 import { recordedDeclarationOf } from "../settings/record.ts";
@@ -51,8 +53,7 @@ export class ArgoIndex {
     for (const state of states?.values() ?? []) {
       if (state === "foreign") continue;
       const { tool } = memos.call(recordedDeclarationOf, state);
-      if (tool?.name !== "argocd") continue;
-      owners.set(state.name, tool.id);
+      if (tool !== undefined) owners.set(state.name, tool.id);
     }
     this.#liveArgoOf = liveArgoOf;
     this.#configured = stacks.flatMap((each) =>
@@ -126,14 +127,14 @@ export class ArgoIndex {
     declarations: Declarations | undefined,
   ): ChildConfig {
     const { isRemoved, tool } = child.parent;
-    const isOfArgo = tool?.name === "argocd";
-    if (!isOfArgo && child.children?.from.includes("argocd") !== true) return child;
+    const { hasProject } = profileOf(child);
+    if (!hasProject && !mayDeclareProjects(child)) return child;
     const namespace = this.#memos.call(findArgoNamespace, parent, declarations);
     // Once the last Application is removed, only its record names the namespace.
     const fallback = (isRemoved && tool?.id.namespace) || argoNamespaceOf(parent);
     const { cluster, settings } = this.surroundingsOf(parent, namespace ?? fallback);
     const filter = tool?.isOnHub ? HUB_FILTER : settings.kindFilter;
-    const kindFilter = isOfArgo ? filter : undefined;
+    const kindFilter = hasProject && filter;
     const inContext = this.#memos.call(
       addContext,
       child,
@@ -141,7 +142,7 @@ export class ArgoIndex {
       child.applicationSet && cluster,
       kindFilter,
     );
-    return isOfArgo && settings.healthScripts !== undefined
+    return hasProject && settings.healthScripts !== undefined
       ? this.#memos.call(addHealthScripts, inContext, settings.healthScripts)
       : inContext;
   }

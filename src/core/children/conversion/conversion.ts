@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { argoNamespaceOf } from "../../compat/argocd/surroundings.ts";
+import { argoNamespaceOf, findNamespaceToRead } from "../../compat/argocd/surroundings.ts";
 import { EXCLUSION_REASON, isExcluded } from "../../compat/exclusion.ts";
 import { problemOfFinding } from "../../compat/fields.ts";
 import { describeMissingLogin, findMissingLogin } from "../../compat/flux/cloud-login.ts";
@@ -8,6 +8,7 @@ import { sourceKeysOf } from "../../compat/repositories.ts";
 import { checkRootCopy } from "../../compat/roots.ts";
 import { guardSecrets } from "../../compat/secrets.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../../compat/tool.ts";
+import { TOOLS } from "../../compat/tools/tools.ts";
 import { rootNameOf, type StackConfig, type ToolOrigin } from "../../config/agent-config.ts";
 import { findRoot } from "../../config/roots.ts";
 import type { Surroundings } from "../../config/surroundings/model.ts";
@@ -25,7 +26,6 @@ import {
   type SelfDeclaration,
   withSelfDeclarationLimits,
 } from "../declarations/self-declaration.ts";
-import { TOOLS } from "../declarations/tools.ts";
 import type { ToolObjectIndex } from "./references.ts";
 
 /** A Flux or Argo CD object that is not converted to a child stack. */
@@ -89,10 +89,7 @@ interface ConversionCache {
   searches: readonly (readonly [ObjectId, readonly ToolObject[]])[];
 }
 
-/**
- * A HelmRelease or Kustomization depends only on its parent and on the objects that it looks for. So a
- * commit converts just those that it changes. Other kinds also depend on their siblings and Argo CD's settings.
- */
+/** A commit converts only the objects whose inputs it changes. */
 function convertIfChanged(
   declaration: Declaration,
   object: ToolObject,
@@ -101,9 +98,9 @@ function convertIfChanged(
 ): Conversion {
   const { parent, objects, memos, siblings, argo, generatedFor } = context;
   const cache = memos.call(conversionCacheOf, declaration);
-  const inputs = ["HelmRelease", "Kustomization"].includes(object.id.kind)
-    ? [parent]
-    : [parent, siblings, argo, generatedFor];
+  const { isSelfContained } =
+    TOOLS[object.tool].declaringKinds.find(({ kind }) => kind === object.id.kind) ?? {};
+  const inputs = isSelfContained ? [parent] : [parent, siblings, argo, generatedFor];
   const isUnchanged =
     haveSameItems(cache.inputs, inputs) &&
     cache.searches.every(([id, found]) => haveSameItems(objects.find(id, parent), found));
@@ -144,7 +141,7 @@ export function convertDeclarations(
   const cache = memos.call(surroundingsCacheOf, configuredParent);
   const found = objects.argo.surroundingsOf(parent, argoNamespaceOf(parent, declarations));
   const argo = (cache.last = cache.last && dequal(cache.last, found) ? cache.last : found);
-  const hasArgoObjects = siblings.some(({ tool }) => tool === "argocd");
+  const usesSettings = findNamespaceToRead(parent, declarations) !== undefined;
   const context = { parent, siblings, argo, generatedFor: generatedFor?.name, objects, memos };
   const results = declarations.children.map((declaration): Conversion => {
     const { object } = declaration;
@@ -169,7 +166,7 @@ export function convertDeclarations(
     warnings: [
       ...results.flatMap(({ warnings }) => warnings),
       // The settings are the same for all stacks below, so only the topmost parent reports them.
-      ...(parent.parent?.tool === undefined && hasArgoObjects ? argo.settings.warnings : []),
+      ...(parent.parent?.tool === undefined && usesSettings ? argo.settings.warnings : []),
     ],
   };
 }
@@ -249,10 +246,9 @@ function buildConversion(
     ...(mapping.type === "invalid" ? mapping.problems : []),
   ];
   const stackMapping = mapping.type === "stack" ? mapping : undefined;
-  const marks = { argocd: { generatedFor }, flux: {} }[object.tool];
   const tool = {
     ...toolOriginOf(object, mapping),
-    ...marks,
+    ...(generatedFor !== undefined && { generatedFor }),
     ...(missingLogin && { missingLogin }),
   };
   const spec = stackMapping?.spec ?? {};

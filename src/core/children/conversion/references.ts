@@ -1,12 +1,12 @@
 import { dequal } from "dequal";
 import { findConfiguredSource } from "../../compat/flux/configured-sources.ts";
 import type { ToolObject } from "../../compat/tool.ts";
+import { TOOLS } from "../../compat/tools/tools.ts";
 import { rootNameOf, type StackConfig, toolChildDefaultsOf } from "../../config/agent-config.ts";
 import { isForeignEnvironment } from "../../config/environments/settings.ts";
 import { haveSameItems, Memos } from "../../model/base/memoize.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 import type { Declarations } from "../declarations/declarations.ts";
-import { TOOLS } from "../declarations/tools.ts";
 import { ArgoIndex, type ArgoInput } from "./argo-index.ts";
 
 interface Entry {

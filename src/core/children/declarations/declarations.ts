@@ -1,11 +1,13 @@
 import { dequal } from "dequal";
+import type { AutomationNeeds } from "../../compat/content/automation.ts";
 import type { ToolObject } from "../../compat/tool.ts";
+import { TOOLS } from "../../compat/tools/tools.ts";
 import type { PullRequestOrigin, ToolOrigin } from "../../config/agent-config.ts";
 import type { GeneratedFor } from "../../config/surroundings/model.ts";
 import type { ArgoObject } from "../../config/surroundings/objects.ts";
 import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { DataObject } from "../../manifests/inputs/data-objects.ts";
-import { formatLocation, type ParsedManifest, type Warning } from "../../manifests/manifest.ts";
+import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { type Labelled, readLabels } from "../../manifests/stack-labels.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
@@ -71,19 +73,6 @@ export interface Declarations {
   readonly unreadable?: readonly Problem[];
   /** The files that could not be parsed. Set only if nothing else makes `isComplete` false. */
   readonly unparsed?: readonly UnreadDeclaration[];
-}
-
-export type AutomationServer = { readonly repository: string } | { readonly host: string };
-
-/** What `init` and `validate` need to know about the old tool's controllers that do not deploy. */
-export interface AutomationNeeds {
-  /** The entries of `children.apply` with which they go on. */
-  readonly apply: readonly string[];
-  readonly servers: readonly AutomationServer[];
-  /** What stops with the old tool, whatever the configuration. */
-  readonly ending: readonly Warning[];
-  /** Which controllers have to stay. */
-  readonly notes: readonly Warning[];
 }
 
 /** What is known about a declaration that cannot be parsed, or that is rejected. */
@@ -228,4 +217,22 @@ export function findChild(all: Declarations | undefined, name: string): Declarat
 
 export function haveSameSettings(a: Declaration | undefined, b: Declaration | undefined): boolean {
   return dequal(settingsOf(a), settingsOf(b));
+}
+
+/**
+ * One declaration for each stack that the object declares. `spec` stays empty until
+ * `convertDeclarations` runs, because it may depend on objects in other stacks.
+ */
+export function declareToolObject(object: ToolObject): readonly Declaration[] {
+  const { file, where, environment, labels } = object;
+  return TOOLS[object.tool].stackNamesOf(object).map((name) => ({
+    name,
+    spec: {},
+    file,
+    where,
+    problems: [],
+    object,
+    ...(labels && { labels }),
+    ...(environment && { environment }),
+  }));
 }

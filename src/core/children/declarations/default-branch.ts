@@ -1,3 +1,4 @@
+import { childProfilesOf, profileOf } from "../../catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { followsBranch } from "../../config/git/ref.ts";
 
@@ -6,8 +7,9 @@ import { followsBranch } from "../../config/git/ref.ts";
  * is the stack's own branch. An Application that shares its parent's commit inherits the answer.
  */
 export function needsDefaultBranch({ children, parent, source }: StackConfig): boolean {
-  const inheritsAnswer = parent?.tool?.name === "argocd" && parent.sharesCommit;
-  return children?.from.includes("argocd") === true && followsBranch(source) && !inheritsAnswer;
+  if (parent?.sharesCommit === true && profileOf({ parent }).defaultRef === "HEAD") return false;
+  const mayNameHead = childProfilesOf(children?.from).some((each) => each.defaultRef === "HEAD");
+  return mayNameHead && followsBranch(source);
 }
 
 export function withDefaultBranch(

@@ -41,15 +41,6 @@ function compileFolderPattern(pattern: string, base: string): RegExp {
 }
 
 /**
- * Converts a glob to the source of a regular expression.
- * @param starCharacter The character class that a `*` matches any number of times, such as `[^/]`.
- */
-export function globToRegexSource(pattern: string, starCharacter: string): string {
-  const chunks = pattern.split(/\*+/).map((text) => RegExp.escape(text));
-  return joinWithStars(chunks, starCharacter);
-}
-
-/**
  * The name of a folder's child. Under `nameFrom: wildcard`, it joins the names of the folders that the
  * pattern's wildcards match with dashes.
  */

@@ -1,4 +1,5 @@
 import { dequal } from "dequal";
+import { ownAndInheritedTools } from "../../compat/tools/tools.ts";
 import {
   type ChildInfo,
   configuredDeadlineMsOf,
@@ -19,7 +20,6 @@ import { type Mode, weakerOf } from "../../model/base/mode.ts";
 import { valueAt } from "../../model/object/json.ts";
 import type { Declaration } from "../declarations/declarations.ts";
 import { withDefaultBranch } from "../declarations/default-branch.ts";
-import { ownAndInheritedTools } from "../declarations/tools.ts";
 import { mergeAnalysisGates } from "./gates.ts";
 import { hasOwnRights, tenantOf, withoutSecretVariables } from "./tenants.ts";
 
@@ -179,8 +179,7 @@ function buildChildInfo(
 }
 
 function readRemediation({ declaration, own }: ParsedDeclaration): Pick<ChildInfo, "isRemediated"> {
-  const isHelmRelease = declaration.tool?.id.kind === "HelmRelease";
-  return isHelmRelease && own.onFailure?.rollback === true ? { isRemediated: true } : {};
+  return declaration.tool && own.onFailure?.rollback === true ? { isRemediated: true } : {};
 }
 
 function readManualSync(

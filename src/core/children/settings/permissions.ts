@@ -1,18 +1,22 @@
 import { VERIFY_FIELDS } from "../../compat/flux/verification.ts";
-import { hasSameRepositoryAndRef, isSameRepository } from "../../compat/repositories.ts";
+import {
+  hasSameRepositoryAndRef,
+  isListedRepository,
+  isSameRepository,
+} from "../../compat/repositories.ts";
+import { targetNamespaceOf } from "../../compat/tool.ts";
 import { isInAllow, type StackConfig, toolChildDefaultsOf } from "../../config/agent-config.ts";
 import { endpointOfCheck } from "../../config/analysis.ts";
 import { checkEnvironment } from "../../config/environments/rights.ts";
 import { isOnForge } from "../../config/environments/settings.ts";
 import { ANALYSIS_CHECKS_MAX } from "../../config/schema/analysis.ts";
 import { listSecretUses } from "../../config/secret-refs.ts";
-import { splitAddress } from "../../config/values/git.ts";
 import { STRING_CHECKS } from "../../config/values/text.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
+import { globToRegexSource } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textAt } from "../../model/object/json.ts";
 import type { Declaration } from "../declarations/declarations.ts";
-import { globToRegexSource } from "../declarations/folders.ts";
 import { type ChildConfig, type ParsedDeclaration, setsKey } from "./inheritance.ts";
 
 interface ChildRequest {
@@ -53,11 +57,7 @@ export function findAllowedNamespace(
   { allow }: Pick<StackConfig, "allow">,
 ): string | undefined {
   // An object of Flux or Argo CD that cannot be converted has an empty `spec`.
-  const namespace =
-    textAt(spec, "namespace") ??
-    textAt(object?.body, "spec", "targetNamespace") ??
-    textAt(object?.body, "spec", "destination", "namespace") ??
-    (object?.id.kind === "HelmRelease" ? object.id.namespace : "");
+  const namespace = textAt(spec, "namespace") ?? (object && targetNamespaceOf(object)) ?? "";
   const { namespaces = [] } = allow ?? {};
   const isAllowed = namespaces.length === 0 || namespaces.includes(namespace);
   return isAllowed && STRING_CHECKS.dnsLabel(namespace).ok ? namespace : undefined;
@@ -83,28 +83,6 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
       ? "its URL in children.allow.repositories, in the agent's configuration"
       : `${url} in children.allow.repositories, or in children.aliases if it is the parent's repository, in the agent's configuration`,
   };
-}
-
-export function isListedRepository(url: string, patterns: readonly string[]): boolean {
-  const name = withoutGitSuffix(url);
-  return (
-    !name.split(/[/:]/).includes("..") &&
-    patterns.some((each) => matchesUrl(splitAddress(each).url, name))
-  );
-}
-
-/**
- * A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or
- * `#`.
- */
-function matchesUrl(pattern: string, url: string): boolean {
-  return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]`)}$`).test(
-    url,
-  );
-}
-
-export function withoutGitSuffix(url: string): string {
-  return url.replace(/\/$/, "").replace(/\.git$/, "");
 }
 
 function checkPath({ child, declared }: ChildRequest): Denial | undefined {

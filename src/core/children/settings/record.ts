@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
+import { failingSetOf } from "../../compat/argocd/set-mapping.ts";
 import type { PullRequestOrigin, StackConfig } from "../../config/agent-config.ts";
 import { withAccount } from "../../config/secret-refs.ts";
 import { findWithheldTexts } from "../../config/withheld-texts.ts";
@@ -142,15 +143,11 @@ export function restoreDeclaration(
   return spec && { declaration: { ...recordedDeclarationOf(recorded), spec }, isPartial };
 }
 
-/**
- * Stands in for an ApplicationSet's declaration, which is not stored. Its generator always fails, so the set
- * keeps its children, and only the environments of closed pull requests go.
- */
+/** A failing set keeps its children, so only the environments of closed pull requests go. */
 export function restoreFailingSet(recorded: RecordedChild): ReturnType<typeof restoreDeclaration> {
   const declaration = recordedDeclarationOf(recorded);
-  const { kind, namespace = "" } = declaration.tool?.id ?? {};
-  if (kind !== "ApplicationSet") return undefined;
-  const applicationSet = { namespace, spec: { generators: [{ pullRequest: {} }] } };
+  const applicationSet = declaration.tool && failingSetOf(declaration.tool.id);
+  if (applicationSet === undefined) return undefined;
   const spec = { ...declaration.spec, applicationSet };
   return { declaration: { ...declaration, spec }, isPartial: false };
 }

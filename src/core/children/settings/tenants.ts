@@ -1,3 +1,4 @@
+import { profileOf } from "../../catalogue/profiles/profiles.ts";
 // What a child may do with its ancestors' keys and variables once it has other rights than they have.
 
 import { dequal } from "dequal";
@@ -53,9 +54,8 @@ function namedKeysOf({ inherited, child }: Family): SecretRef | undefined {
 }
 
 function namedLoginOf({ inherited, child }: Family): SecretRef | undefined {
-  const { tool, environment } = child.parent ?? {};
-  // Argo CD's repository Secret may serve a whole server, and an environment's is not the author's.
-  if (tool?.name === "argocd" || environment !== undefined) return undefined;
+  // A shared login may serve a whole server, and an environment's is not the author's.
+  if (profileOf(child).hasSharedLogins || child.parent?.environment) return undefined;
   const ref = child.source.secretRef;
   return ref === inherited.source.secretRef ? undefined : ref;
 }

@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../config/agent-config.ts";
 // Source: pkg/apis/application/v1alpha1/app_project_types.go in github.com/argoproj/argo-cd.
 
 import {
@@ -45,6 +46,19 @@ export function projectId(name: string): ObjectId {
 
 export function projectNameOf({ body }: ToolObject): string {
   return nonEmptyAt(body, "spec", "project") ?? "default";
+}
+
+/** `undefined` unless the object is an Application. */
+export function findProjectName(object: ToolObject): string | undefined {
+  return object.id.kind === "Application" ? projectNameOf(object) : undefined;
+}
+
+export function listProjectNames(objects: readonly ToolObject[]): readonly string[] {
+  return objects.flatMap(({ id }) => (id.kind === "AppProject" ? id.name : []));
+}
+
+export function mayDeclareProjects({ children }: StackConfig): boolean {
+  return children?.from.includes("argocd") === true;
 }
 
 /** One definition of an Application's project. */

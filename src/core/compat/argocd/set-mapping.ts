@@ -4,6 +4,7 @@ import { refuseEnvironments } from "../../config/environments/settings.ts";
 import { repositoryOrFolderKey } from "../../config/values/git.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type Json, type JsonObject, listAt, objectAt, textAt } from "../../model/object/json.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 import { checkFields } from "../fields.ts";
 import { sourceKeysOf } from "../repositories.ts";
 import { baseNameOf, toStackName } from "../stack-name.ts";
@@ -82,6 +83,12 @@ export function mapApplicationSet(
     },
     prunesOnRemoval: mayDelete && !keepsChildrenOnRemoval,
   };
+}
+
+/** Stands in for the settings of an ApplicationSet, which are not stored. Its generator always fails. */
+export function failingSetOf({ kind, namespace }: ObjectId): JsonObject | undefined {
+  const spec = { generators: [{ pullRequest: {} }] };
+  return kind === "ApplicationSet" ? { namespace, spec } : undefined;
 }
 
 /** Whether a Git generator's `url` and `revision` are the ones that the ApplicationSet's stack reads. */

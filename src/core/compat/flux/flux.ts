@@ -12,8 +12,13 @@ export const FLUX: Tool = {
   title: "Flux",
   fieldTables: FLUX_TABLES,
   declaringKinds: [
-    { kind: "Kustomization", group: GROUPS.kustomize, isOnlyKindOfGroup: true },
-    { kind: "HelmRelease", group: GROUPS.helm, isOnlyKindOfGroup: true },
+    {
+      kind: "Kustomization",
+      group: GROUPS.kustomize,
+      isOnlyKindOfGroup: true,
+      isSelfContained: true,
+    },
+    { kind: "HelmRelease", group: GROUPS.helm, isOnlyKindOfGroup: true, isSelfContained: true },
     { kind: "ResourceSet", group: GROUPS.operator, isOnlyKindOfGroup: false },
   ],
   isInstallation,

@@ -1,5 +1,5 @@
 import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
-import { PROFILES } from "../../catalogue/profiles/profiles.ts";
+import { PROFILE_BY_TOOL, PROFILES } from "../../catalogue/profiles/profiles.ts";
 import type { SecretRefs, TrustedSigners } from "../../manifests/render/settings.ts";
 import { parseVersionRange } from "../../model/versions/range.ts";
 import type { TagRules } from "../../model/versions/tags.ts";
@@ -87,7 +87,6 @@ export function withTagRules<Source extends SourceRef>(
   source: Source,
   tool: ToolName | undefined,
 ): Source {
-  const profiles = { flux: PROFILES.Kustomization, argocd: PROFILES.Application };
-  const tagRules = hasVersionRange(source) && tool !== undefined ? profiles[tool].tags : undefined;
+  const tagRules = tool && hasVersionRange(source) ? PROFILE_BY_TOOL[tool].tags : undefined;
   return tagRules === source.tagRules ? source : { ...source, tagRules };
 }

@@ -1,5 +1,5 @@
+import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
 import { hasTrait } from "../../catalogue/profiles/traits.ts";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
@@ -8,7 +8,12 @@ import { toolOfRoot } from "../roots.ts";
 import { DEFAULTS } from "../values/defaults.ts";
 import { type ListenAddress, parseListen } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { findAdoptBranchConflicts, findBranchConflicts, listStackBranches, NON_BRANCH_REF_KEYS } from "./branch-conflicts.ts";
+import {
+  findAdoptBranchConflicts,
+  findBranchConflicts,
+  listStackBranches,
+  NON_BRANCH_REF_KEYS,
+} from "./branch-conflicts.ts";
 import { describeConflict } from "./issues.ts";
 import { findKindConflicts } from "./kind-conflicts.ts";
 import type { LocatedYaml } from "./locations.ts";

@@ -6,7 +6,12 @@ import { invariant } from "../../model/base/invariant.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
 import { valueAt } from "../../model/object/json.ts";
 import { expandReference } from "../../rollout/graph/associations/association-index.ts";
-import type { AgentConfig, GitHubAppConfig, PullRequestConfig, StackConfig } from "../agent-config.ts";
+import type {
+  AgentConfig,
+  GitHubAppConfig,
+  PullRequestConfig,
+  StackConfig,
+} from "../agent-config.ts";
 import { withTagRules } from "../git/ref.ts";
 import { type ConfigFile, type ConfigFileStack, configFileSchema } from "../schema/schema.ts";
 import { withSecretAccount } from "../secret-refs.ts";

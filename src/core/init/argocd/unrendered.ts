@@ -1,7 +1,8 @@
 import type { Declarations } from "../../children/declarations/declarations.ts";
-import { declareToolObject, readToolObject, TOOLS } from "../../children/declarations/tools.ts";
+import { declareToolObject } from "../../children/declarations/declarations.ts";
 import { buildStackTree } from "../../children/tree.ts";
 import { manifestOfRoot } from "../../compat/roots.ts";
+import { readToolObject, TOOLS } from "../../compat/tools/tools.ts";
 import type { AgentConfig, StackConfig } from "../../config/agent-config.ts";
 import { ROOTS_FILE } from "../../config/roots.ts";
 import { Memos } from "../../model/base/memoize.ts";

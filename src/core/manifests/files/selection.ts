@@ -9,7 +9,16 @@ import { OVERRIDE_FILE } from "./argocd-files.ts";
 import { findLongRules } from "./ignore-lines.ts";
 import { compileIgnoreLine } from "./ignore-rule.ts";
 import type { StackOverlay } from "./overlay.ts";
-import { ancestorsOf, folderOf, isWithin, lastSegmentOf, normalizeFolder, type ResolvedPath, SourceTree, type TreeEntry } from "./source-tree.ts";
+import {
+  ancestorsOf,
+  folderOf,
+  isWithin,
+  lastSegmentOf,
+  normalizeFolder,
+  type ResolvedPath,
+  SourceTree,
+  type TreeEntry,
+} from "./source-tree.ts";
 import { isNonManifestFile } from "./unread-input.ts";
 
 /** Limits for one stack. */

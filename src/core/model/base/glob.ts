@@ -99,3 +99,12 @@ export function joinWithStars(chunks: readonly string[], starCharacter: string):
   });
   return sources.join("");
 }
+
+/**
+ * Converts a glob to the source of a regular expression.
+ * @param starCharacter The character class that a `*` matches any number of times, such as `[^/]`.
+ */
+export function globToRegexSource(pattern: string, starCharacter: string): string {
+  const chunks = pattern.split(/\*+/).map((text) => RegExp.escape(text));
+  return joinWithStars(chunks, starCharacter);
+}

@@ -1,16 +1,24 @@
 import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
+import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
 import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
 import { metadataPath } from "../../drift/ownership/fields/path.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { type EarlierManifest, findStackWithKey, manifestAtKey, type ObjectHistory, type OwnerLabels, type Snapshot, type StackRules } from "../model/snapshot.ts";
+import {
+  type EarlierManifest,
+  findStackWithKey,
+  manifestAtKey,
+  type ObjectHistory,
+  type OwnerLabels,
+  type Snapshot,
+  type StackRules,
+} from "../model/snapshot.ts";
 
 /** Which stack owns an object, according to its labels. */
 export type Owner =

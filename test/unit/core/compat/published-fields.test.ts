@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { TOOLS } from "../../../../src/core/children/declarations/tools.ts";
+import { TOOLS } from "../../../../src/core/compat/tools/tools.ts";
 
 /** For each kind of Flux and Argo CD, the table that says how Lockstep treats each field. */
 const TABLES = Object.values(TOOLS)

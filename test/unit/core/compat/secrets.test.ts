@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { parseRendered } from "../../../../src/agent/source/render/parsing.ts";
 import { openSourceCache } from "../../../../src/agent/source/render/source-cache.ts";
 import { resolveInputs } from "../../../../src/agent/source/resolved-inputs.ts";
-import { readToolObject, TOOLS } from "../../../../src/core/children/declarations/tools.ts";
+import { readToolObject, TOOLS } from "../../../../src/core/compat/tools/tools.ts";
 import { readDataObject } from "../../../../src/core/manifests/inputs/data-objects.ts";
 import type { Variables } from "../../../../src/core/manifests/inputs/variables/substitution.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";

@@ -1,4 +1,4 @@
-import { TOOLS } from "../../../../core/children/declarations/tools.ts";
+import { TOOLS } from "../../../../core/compat/tools/tools.ts";
 import { checkFolderPattern } from "../../../../core/config/schema/children.ts";
 import { withoutUnset } from "../../../../core/config/values/settings.ts";
 import type { StackDraft } from "../../../../core/init/draft.ts";

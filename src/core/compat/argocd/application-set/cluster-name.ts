@@ -18,6 +18,9 @@ export async function generateForCluster(
   stack: StackConfig & { readonly applicationSet: NonNullable<StackConfig["applicationSet"]> },
   tools: Omit<GeneratorContext, "cluster">,
 ): Promise<GeneratedApplications & { readonly generatedFor: GeneratedFor }> {
+  if (stack.children?.from.includes("argocd") !== true) {
+    throw new GeneratorError("the stack reads no Applications", "children.from: [argocd]");
+  }
   async function generate(cluster: ArgoCluster): Promise<GeneratedApplications> {
     return generateApplications(stack.applicationSet, { ...tools, cluster });
   }

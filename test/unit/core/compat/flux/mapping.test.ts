@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { readToolObject } from "../../../../../src/core/children/declarations/tools.ts";
 import { FLUX } from "../../../../../src/core/compat/flux/flux.ts";
+import { readToolObject } from "../../../../../src/core/compat/tools/tools.ts";
 import { toolChildDefaultsOf } from "../../../../../src/core/config/agent-config.ts";
 import { type JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {

@@ -1,5 +1,5 @@
 import { listArgoNamespace } from "../../../../../agent/children/argo-watch.ts";
-import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
+import { TOOLS } from "../../../../../core/compat/tools/tools.ts";
 import type { LiveArgo } from "../../../../../core/config/surroundings/objects.ts";
 import { parseExport } from "../../../../../core/init/argocd/export.ts";
 import {

@@ -1,4 +1,4 @@
-import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
+import { TOOLS } from "../../../../../core/compat/tools/tools.ts";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
 import { repositoryKey } from "../../../../../core/config/values/git.ts";
 import type { LiveApplication } from "../../../../../core/init/argocd/installation.ts";

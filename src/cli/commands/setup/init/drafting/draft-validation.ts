@@ -1,5 +1,5 @@
 import type { ToolName } from "../../../../../core/catalogue/delivery/tool-names.ts";
-import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
+import { TOOLS } from "../../../../../core/compat/tools/tools.ts";
 import type { StackConfig } from "../../../../../core/config/agent-config.ts";
 import { withoutUnset } from "../../../../../core/config/values/settings.ts";
 import type { StackDraft } from "../../../../../core/init/draft.ts";

@@ -1,7 +1,7 @@
 import { selectAll } from "../../../../../agent/runtime/selections.ts";
 import type { ToolName } from "../../../../../core/catalogue/delivery/tool-names.ts";
-import { TOOLS } from "../../../../../core/children/declarations/tools.ts";
 import type { Tool } from "../../../../../core/compat/tool.ts";
+import { TOOLS } from "../../../../../core/compat/tools/tools.ts";
 import { isRemoteUrl } from "../../../../../core/config/git/address.ts";
 import { entryOf } from "../../../../../core/config/values/entries.ts";
 import { withAutomation } from "../../../../../core/init/automation.ts";

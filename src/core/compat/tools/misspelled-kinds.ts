@@ -3,7 +3,7 @@ import type { DeclaringKind, Tool } from "../../compat/tool.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
-import { kindKey } from "../../model/object/object-id.ts";
+import { findToolOfKind } from "./tools.ts";
 
 /**
  * Reports a Flux or Argo CD declaration with a typo in its kind or API group. Without this error,
@@ -13,7 +13,7 @@ export function checkKindSpelling(
   { id, apiVersion, location }: ParsedManifest,
   tools: readonly Tool[],
 ): readonly Problem[] {
-  if (tools.some(({ fieldTables }) => fieldTables.has(kindKey(id)))) return [];
+  if (findToolOfKind(id, tools)) return [];
   const similar = findSimilarKind(id.kind, tools);
   const intendedKind =
     similar !== undefined && isSimilarGroup(id.group, similar.group)

@@ -11,8 +11,9 @@ import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts
 import type { Problem } from "../../model/base/problem.ts";
 import { type Json, type JsonObject, objectAt, textAt, valueAt } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { AutomationServer } from "../declarations/declarations.ts";
-import { isListedRepository } from "../settings/permissions.ts";
+import { isListedRepository } from "../repositories.ts";
+
+export type AutomationServer = { readonly repository: string } | { readonly host: string };
 
 /** Why the stack may not use an object, if it may not. */
 export type DenyAccess = (id: ObjectId) => string | undefined;

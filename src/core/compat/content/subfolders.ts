@@ -13,7 +13,7 @@ import { isWithin, normalizeFolder } from "../../manifests/files/source-tree.ts"
 import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import { readToolObject } from "./tools.ts";
+import { readToolObject } from "../tools/tools.ts";
 
 /** A subfolder of a stack that one of its Kustomizations reads. */
 interface Subfolder {

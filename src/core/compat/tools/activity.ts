@@ -3,12 +3,10 @@ import { replacedIdOf } from "../../compat/flux/replaced-object.ts";
 import { isMarked } from "../../compat/flux/resource-set-objects.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { isWithin, normalizeFolder } from "../../manifests/files/source-tree.ts";
-import { weakerOf } from "../../model/base/mode.ts";
 import { type JsonObject, listAt, numberAt, textAt, valueAt } from "../../model/object/json.ts";
 import { annotationOf, idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { OtherAgentStatus } from "../../state/status/status-document.ts";
-import type { StackRules } from "../model/snapshot.ts";
 
 /**
  * Whether the Flux or Argo CD controller for a kind, such as Kustomization, still runs. `title` is
@@ -31,7 +29,7 @@ export interface LiveToolObject {
   readonly paths: readonly string[];
 }
 
-export function readToolObject(live: JsonObject): LiveToolObject {
+export function readLiveToolObject(live: JsonObject): LiveToolObject {
   const id = idOf(live);
   const sources = [valueAt(live, "spec", "source"), ...listAt(live, "spec", "sources")];
   const paths =
@@ -158,19 +156,4 @@ function describeRunning(
 function describeUnknown(activity: Extract<KindActivity, { state: "unknown" }>): OtherAgentStatus {
   const message = `cannot tell whether ${activity.title} still runs: ${activity.reason}`;
   return { state: "unknown", message };
-}
-
-/** The stack's rules while Flux or Argo CD still runs: at most mode `observe`, whatever an annotation says. */
-export function observingRules(
-  rules: StackRules,
-  { message }: Pick<OtherAgentStatus, "message">,
-): StackRules {
-  return {
-    ...rules,
-    mode: weakerOf(rules.mode, "observe"),
-    modes: new Map([...rules.modes].map(([kind, mode]) => [kind, weakerOf(mode, "observe")])),
-    modeMax: weakerOf(rules.modeMax ?? "enforce", "observe"),
-    ...(rules.mode !== "observe" && { observeOnlyReason: message }),
-    modeOverride: rules.modeOverride ?? { reason: message, configuredModes: rules },
-  };
 }

@@ -11,11 +11,27 @@ import { entryOf } from "../../config/values/entries.ts";
 import { formatLocation, type ParsedManifest, type Warning } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
-import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
-import type { AutomationNeeds } from "../declarations/declarations.ts";
-import { toolsNamed } from "../declarations/tools.ts";
+import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { findToolOfKind, toolsNamed } from "../tools/tools.ts";
+import type { AutomationServer } from "./automation-references.ts";
+import {
+  type DenyAccess,
+  findReferenceDenial,
+  findServer,
+  findSourceRefs,
+} from "./automation-references.ts";
 import { usesKeel } from "./keel.ts";
-import { type DenyAccess, findReferenceDenial, findServer, findSourceRefs } from "./references.ts";
+
+/** What `init` and `validate` need to know about the old tool's controllers that do not deploy. */
+export interface AutomationNeeds {
+  /** The entries of `children.apply` with which they go on. */
+  readonly apply: readonly string[];
+  readonly servers: readonly AutomationServer[];
+  /** What stops with the old tool, whatever the configuration. */
+  readonly ending: readonly Warning[];
+  /** Which controllers have to stay. */
+  readonly notes: readonly Warning[];
+}
 
 /** Which of a stack's Flux objects are applied after all, because a controller that stays reads them. */
 interface Automation {
@@ -66,9 +82,7 @@ export function chooseAutomation(
     }),
   ];
   const tools = toolsNamed(stack.children?.from);
-  const read = toolDocuments.filter(({ id }) =>
-    tools.some(({ fieldTables }) => fieldTables.has(kindKey(id))),
-  );
+  const read = toolDocuments.filter(({ id }) => findToolOfKind(id, tools));
   const needs = findNeeds(all, stack, deny);
   return {
     applied,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { checkKindSpelling } from "../../../../../src/core/children/declarations/misspelled-kinds.ts";
-import { toolsNamed } from "../../../../../src/core/children/declarations/tools.ts";
+import { checkKindSpelling } from "../../../../../src/core/compat/tools/misspelled-kinds.ts";
+import { toolsNamed } from "../../../../../src/core/compat/tools/tools.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 
 function suggestionsFor(kind, childrenFrom = ["flux", "argocd"]) {

@@ -8,8 +8,8 @@ import type { Tool, ToolObject } from "../../compat/tool.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { readLabels } from "../../manifests/stack-labels.ts";
+import type { ObjectId } from "../../model/object/object-id.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import type { Declaration } from "./declarations.ts";
 
 export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARGO_CD };
 
@@ -27,6 +27,11 @@ export function ownAndInheritedTools({ children, parent }: StackConfig): readonl
 export function predecessorsOf(stack: StackConfig): readonly Tool[] {
   const tools = ownAndInheritedTools(stack);
   return replacedIdOf(stack) === undefined || tools.includes(FLUX) ? tools : [FLUX, ...tools];
+}
+
+/** The one of `tools` that reads objects of this kind. */
+export function findToolOfKind(id: ObjectId, tools: readonly Tool[]): Tool | undefined {
+  return tools.find(({ fieldTables }) => fieldTables.has(kindKey(id)));
 }
 
 /**
@@ -50,7 +55,7 @@ export function readToolObject(
   defaultNamespace: string,
 ): ToolObject | undefined {
   const { id, body, location } = manifest;
-  const tool = tools.find(({ fieldTables }) => fieldTables.has(kindKey(id)));
+  const tool = findToolOfKind(id, tools);
   const table = tool?.fieldTables.get(kindKey(id));
   if (tool === undefined || table === undefined) return undefined;
   return {
@@ -64,22 +69,4 @@ export function readToolObject(
     findings: checkFields(id.kind, body, table),
     ...findSecretsAndProblems(manifest, table),
   };
-}
-
-/**
- * One declaration for each stack that the object declares. `spec` stays empty until
- * `convertDeclarations` runs, because it may depend on objects in other stacks.
- */
-export function declareToolObject(object: ToolObject): readonly Declaration[] {
-  const { file, where, environment, labels } = object;
-  return TOOLS[object.tool].stackNamesOf(object).map((name) => ({
-    name,
-    spec: {},
-    file,
-    where,
-    problems: [],
-    object,
-    ...(labels && { labels }),
-    ...(environment && { environment }),
-  }));
 }

@@ -1,0 +1,125 @@
+import type { StackConfig } from "../../config/agent-config.ts";
+import { isExcluded } from "../../config/surroundings/model.ts";
+import type { ArgoObject } from "../../config/surroundings/objects.ts";
+import { readArgoObject } from "../../config/surroundings/objects.ts";
+import type { ParsedManifest, Warning } from "../../manifests/manifest.ts";
+import { formatLocation } from "../../manifests/manifest.ts";
+import type { Problem } from "../../model/base/problem.ts";
+import { objectKey } from "../../model/object/object-id.ts";
+import { GROUPS } from "../flux/names.ts";
+import { replacedIdOf } from "../flux/replaced-object.ts";
+import { toolsNamed } from "../tools/tools.ts";
+import type { AutomationNeeds } from "./automation.ts";
+import { chooseAutomation, isListedForApply } from "./automation.ts";
+import type { DenyAccess } from "./automation-references.ts";
+import { matchObjectsOfChildren } from "./subfolders.ts";
+
+/** The rendered objects of a commit, in which those of Flux and Argo CD are apart from the others. */
+export interface CommitObjects {
+  /** The objects of each file. An unchanged file gives the same array as before. */
+  readonly objects: readonly (readonly ParsedManifest[])[];
+  readonly children: { readonly toolDocuments: readonly ParsedManifest[] };
+  readonly problems: readonly Problem[];
+  readonly warnings: readonly Warning[];
+  readonly automation?: AutomationNeeds;
+}
+
+interface Options extends Pick<StackConfig, "children"> {
+  readonly stack?: StackConfig | undefined;
+  readonly defaultNamespace: string;
+}
+
+/** Drops what stays with Flux or belongs to a child, and adds the tool's objects that are applied after all. */
+export function divideWithTools<Content extends CommitObjects>(
+  whole: Content,
+  stack: StackConfig,
+  deny: DenyAccess,
+): Content {
+  if (toolsNamed(stack.children?.from).length === 0) return whole;
+  const replaced = replacedIdOf(stack);
+  if (replaced?.kind === "HelmRelease") {
+    // The rest of the folder stays with Flux.
+    const toolDocuments = whole.children.toolDocuments.filter(
+      (each) => isSource(each) || objectKey(each.id) === objectKey(replaced),
+    );
+    return { ...whole, objects: [], children: { ...whole.children, toolDocuments } };
+  }
+  const isOfChild = matchObjectsOfChildren(whole.children.toolDocuments, stack);
+  const objects = isOfChild ? withoutObjects(whole.objects, isOfChild) : whole.objects;
+  // A child's sources can still be referred to, because the child may need one of them to start.
+  const toolDocuments = whole.children.toolDocuments.filter(
+    (each) => isOfChild?.(each) !== true || isSource(each),
+  );
+  const appliable = toolDocuments.filter(
+    (each) => isOfChild?.(each) !== true || !isListedForApply(each.id, stack),
+  );
+  const { applied, problems, warnings, needs } = chooseAutomation(
+    { objects: objects.flat(), toolDocuments: appliable },
+    stack,
+    deny,
+  );
+  return {
+    ...whole,
+    objects: applied.length === 0 ? objects : [...objects, applied],
+    children: { ...whole.children, toolDocuments },
+    problems: [...whole.problems, ...problems],
+    warnings: [...whole.warnings, ...warnings],
+    ...(Object.values(needs).flat().length > 0 && { automation: needs }),
+  };
+}
+
+function isSource({ id }: ParsedManifest): boolean {
+  return id.group === GROUPS.source;
+}
+
+function withoutObjects(
+  files: CommitObjects["objects"],
+  isLeftOut: (manifest: ParsedManifest) => boolean,
+): CommitObjects["objects"] {
+  return files.map((file) =>
+    file.some(isLeftOut) ? file.filter((each) => !isLeftOut(each)) : file,
+  );
+}
+
+/** Leaves out the objects whose kind an Application does not manage. */
+export function withoutExcluded<Content extends CommitObjects>(
+  content: Content,
+  { stack }: Options,
+): Content {
+  const filter = stack?.parent?.argocd?.kindFilter;
+  const excluded = new Set(
+    filter && content.objects.flat().filter(({ id }) => isExcluded(filter, id)),
+  );
+  if (filter === undefined || excluded.size === 0) return content;
+  const topic = `is left out, because ${filter.reason}`;
+  const warnings = Array.from(excluded, ({ id, location }) => ({
+    where: formatLocation(location),
+    what: `${objectKey(id)} ${topic}`,
+    topic: `${id.kind} ${topic}`,
+  }));
+  return {
+    ...content,
+    objects: withoutObjects(content.objects, (each) => excluded.has(each)),
+    warnings: [...content.warnings, ...warnings],
+  };
+}
+
+/** Argo CD's Secrets and settings among all objects of a commit, also the excluded ones. */
+export function readArgoObjects(
+  { objects, children }: CommitObjects,
+  { children: settings, defaultNamespace, stack }: Options,
+): { readonly argoObjects?: readonly ArgoObject[] } {
+  if (settings?.from.includes("argocd") !== true) return {};
+  const filter = stack?.parent?.argocd?.kindFilter;
+  const argoObjects = [...children.toolDocuments, ...objects.flat()].flatMap(
+    ({ id, body, location }) => {
+      if (id.group !== "") return [];
+      const namespace = id.namespace || defaultNamespace;
+      const found = readArgoObject({ ...id, namespace }, body, formatLocation(location));
+      // Credentials are read from the cluster, which an excluded Secret does not reach.
+      const isUnusable = found?.hasCredentials === true && filter && isExcluded(filter, id);
+      return found === undefined || isUnusable ? [] : found;
+    },
+  );
+  return argoObjects.length === 0 ? {} : { argoObjects };
+}
