@@ -13,7 +13,7 @@ import {
 
 /** Reads the certificates of an Application from a cluster whose `argocd-tls-certs-cm` has this data. */
 function networkWith(data: Record<string, string>) {
-  const stack = { namespace: "argocd", parent: { tool: { name: "argocd" } } };
+  const stack = { namespace: "argocd", parent: { tool: { id: { kind: "Application" } } } };
   const findCa = openArgoCertificates(stack, async () => ({
     read: async ({ id }) =>
       id.namespace === "argocd" && id.name === "argocd-tls-certs-cm"

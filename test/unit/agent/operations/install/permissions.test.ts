@@ -188,10 +188,10 @@ test.each([
 });
 
 test.each([
-  ["argocd", ["list gitops/configmaps/argocd-cm?", "list gitops/secrets/?"]],
-  ["flux", []],
-])("a child of %s gives the agent %j in Argo CD's namespace", (name, expected) => {
-  const parent = { tool: { name }, argocd: { namespace: "gitops" } };
+  ["Application", ["list gitops/configmaps/argocd-cm?", "list gitops/secrets/?"]],
+  ["Kustomization", []],
+])("a child of kind %s gives the agent %j in Argo CD's namespace", (kind, expected) => {
+  const parent = { tool: { id: { kind } }, argocd: { namespace: "gitops" } };
   const lists = grantedPermissions({ parent }).filter((each) => each.startsWith("list gitops/"));
   expect(lists.toSorted()).toEqual(expected);
 });
