@@ -171,6 +171,7 @@ export class ChangeTracker {
       seenAt: formatTime(ports.clock.now()),
       stack: config.name,
       digest: ports.digest,
+      versionPaths: this.#setup.rules.versionPaths,
       mask,
       explain: (problem) => toCauseLine(describeValidationError(problem), mask),
     });

@@ -6,6 +6,7 @@ import type { Digest } from "../model/base/digest.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { podTemplateOrPodOf } from "../model/object/kind-family.ts";
 import { objectKey } from "../model/object/object-id.ts";
+import { declaredVersion, type VersionPaths } from "../rollout/graph/declared-version.ts";
 import { listImages } from "../rollout/versions/image-history.ts";
 import { pairChangedManifests, type RenderedContent, toolBodiesOf } from "./content.ts";
 import { type ChangedObject, type LoggedChange, OBJECTS_MAX, STACK_PREFIX } from "./log.ts";
@@ -25,6 +26,7 @@ export interface DescribeOptions {
   readonly stack: string;
   readonly digest: Digest;
   readonly mask: (text: string) => string;
+  readonly versionPaths: VersionPaths;
 }
 
 /** The objects and declarations in which two renders differ. */
@@ -35,8 +37,11 @@ export function describeChangedObjects(
 ): Required<Pick<LoggedChange, "objects">> & Pick<LoggedChange, "more"> {
   const pairs = pairChangedManifests(before.checkout, after.checkout);
   const workloads = new Set(pairs.filter(([, a, b]) => changesPods(a?.body, b?.body)));
-  const manifests = [...new Set([...workloads, ...pairs])].slice(0, OBJECTS_MAX).map((pair) => {
+  const versioned = pairs.filter(([, a, b]) => versionOf(a, options) !== versionOf(b, options));
+  const listed = [...new Set([...versioned, ...workloads, ...pairs])].slice(0, OBJECTS_MAX);
+  const manifests = listed.map((pair) => {
     const [id, earlier, later] = pair;
+    const version = { before: versionOf(earlier, options), after: versionOf(later, options) };
     const old = new Set(earlier && listImages(earlier.body));
     const images = (later ? listImages(later.body) : []).filter((each) => !old.has(each));
     return {
@@ -45,12 +50,18 @@ export function describeChangedObjects(
       ...(later && { after: digestOf(later, after, options.digest) }),
       ...(workloads.has(pair) && { pods: true as const }),
       ...(images.length > 0 && { images: images.slice(0, IMAGES_MAX).map(options.mask) }),
+      ...(version.before !== version.after && { version }),
     };
   });
   const declarations = describeDeclarations(before, after, options.stack);
   const objects = [...manifests, ...declarations].slice(0, OBJECTS_MAX);
   const more = pairs.length + declarations.length - objects.length;
   return { objects, ...(more > 0 && { more }) };
+}
+
+function versionOf(manifest: Manifest | undefined, options: DescribeOptions): string | null {
+  const version = manifest && declaredVersion(manifest.body, options.versionPaths);
+  return version === undefined ? null : options.mask(version);
 }
 
 function changesPods(before: JsonObject | undefined, after: JsonObject | undefined): boolean {

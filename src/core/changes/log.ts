@@ -26,6 +26,10 @@ const changedObjectSchema = z.object({
   pods: z.literal(true).exactOptional(),
   /** The images that are new in it, as `name:tag`. */
   images: z.array(z.string()).exactOptional(),
+  /** Set if its declared version changed. */
+  version: z
+    .object({ before: z.string().nullable(), after: z.string().nullable() })
+    .exactOptional(),
 });
 export type ChangedObject = ReadonlyOutput<typeof changedObjectSchema>;
 
@@ -44,7 +48,7 @@ const changeSchema = causeSchema.extend({
   content: z.string(),
   /** Why it is invalid. */
   error: z.string().exactOptional(),
-  /** Workloads come first. Bounded. Absent if they are not known. */
+  /** Workloads and new versions come first. Bounded. Absent if they are not known. */
   objects: z.array(changedObjectSchema).exactOptional(),
   /** How many `objects` are left out. */
   more: z.int().exactOptional(),

@@ -40,6 +40,7 @@ function fromRollout(record: RolloutRecord): LoggedChange {
     ...(before !== null && { before }),
     ...(after !== null && { after }),
     pods: true as const,
+    version: { before, after },
   }));
   return {
     ...toCause(changeOf(record)),

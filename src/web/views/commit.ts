@@ -1,10 +1,10 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
 import { STACK_PREFIX } from "../../core/changes/log.ts";
+import type { ObjectFate } from "../../core/changes/remains.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
 import type { CommitStage, CommitSuccessor, Deadline } from "../../core/report/commits/progress.ts";
 import type { CommitPromotion } from "../../core/report/commits/promotion.ts";
-import type { ObjectFate } from "../../core/report/commits/remains.ts";
 import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.ts";
 import { commitUrl } from "../../core/report/messages/forge-urls.ts";
 import { describeVersionChange } from "../../core/report/messages/rollouts.ts";

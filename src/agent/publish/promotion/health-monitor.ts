@@ -1,5 +1,5 @@
 import { dequal } from "dequal";
-import { digestDeclarations } from "../../../core/changes/content.ts";
+import { readChangeLog } from "../../../core/changes/stored-log.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { followSameRef } from "../../../core/config/stack-set.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
@@ -7,7 +7,6 @@ import { AgentError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import {
   CandidateLog,
-  CHILDREN,
   type Scope,
   type StackSample,
   type StoredCandidates,
@@ -52,13 +51,6 @@ export class HealthMonitor {
   readonly #assess = memoize(assessPromotionHealth);
   readonly #scopeOf = memoize(scopeOf);
   readonly #readStacks = new Map<string, ReadStack>();
-  readonly #listValues = memoize((objects: StackStatus["objects"], tip: Checkout | undefined) => {
-    const { digest } = this.#deps.setup.ports;
-    const values = new Map<string, string>();
-    for (const { id, version } of objects) if (version.declared) values.set(id, version.declared);
-    if (tip?.declarations) values.set(CHILDREN, digestDeclarations(tip.declarations, digest) ?? "");
-    return values;
-  });
   log = new CandidateLog();
   #isRestored = false;
   #announced: StoredCandidates = {};
@@ -200,7 +192,9 @@ export class HealthMonitor {
   #sampleStack(name: string): StackSample {
     const local = this.#deps.registry.get(name);
     const status = this.#ownStatusOf(name);
-    const { active, desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
+    const { active, changes, desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
+    const records = this.#recordsOf(name);
+    const isExamining = tipRevision !== undefined && changes?.hasExamined(tip) === false;
     // A stack's records are missing while its state is read again.
     const isAssessed =
       local === undefined ||
@@ -210,12 +204,12 @@ export class HealthMonitor {
       // Without the objects, every commit counts as a change.
       content: (desired && loader?.digestContent(desired)) ?? status.revision,
       state: isAssessed ? this.#assess(status).state : "unknown",
-      records: this.#recordsOf(name),
+      records,
       rolledBackFrom: status.rollback?.from,
       footprint: footprintOf(active),
-      isDeciding: tip !== status.tip,
-      wantedContent: tipRevision && loader?.digestContent(tipRevision.desired),
-      wantedValues: this.#listValues(status.objects, tipRevision),
+      isDeciding: tip !== status.tip || isExamining,
+      // For a stack in another process, its rollouts give a rough log.
+      changeLog: local ? changes?.log : readChangeLog(undefined, records, status),
     };
   }
 

@@ -1,13 +1,11 @@
 import { dequal } from "dequal";
-import { declaresChildren } from "../../../core/children/settings/names.ts";
 import type { PromoteConfig, StackConfig } from "../../../core/config/agent-config.ts";
-import { hideInRollout } from "../../../core/edits/proposals/private-values.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
 import { withinMsOf } from "../../../core/release/judgement/observation.ts";
 import type { StoredCandidates } from "../../../core/release/promotion/candidate-log.ts";
-import { listPromotedStacks } from "../../../core/release/promotion/changes.ts";
+import { listPromotedVersions } from "../../../core/release/promotion/changes.ts";
 import {
   decidePromotion,
   judgeProposal,
@@ -299,14 +297,12 @@ export class Promoter {
   }
 
   #listChanges(commits: ReadonlySet<string>): readonly PromotedStack[] {
-    const stacks = this.#requiredStacks.flatMap((config) => {
-      const stack = this.#deps.registry.get(config.name);
-      if (stack === undefined) return [];
-      const hide = createHider(stack);
-      const rollouts = stack.rollouts.records.map((each) => hideInRollout(each, hide));
-      return { name: config.name, isParent: declaresChildren(config), rollouts };
+    return this.#requiredStacks.flatMap(({ name }) => {
+      const stack = this.#deps.registry.get(name);
+      const log = stack?.source.changes.log;
+      const versions = stack && log && listPromotedVersions(log, commits, createHider(stack));
+      return versions === undefined ? [] : { name, versions };
     });
-    return listPromotedStacks(stacks, commits);
   }
 
   #setStatus(status: PromotionStatus | undefined): void {

@@ -1,9 +1,11 @@
 import { dequal } from "dequal";
+import { listChangesIn } from "../../changes/authors.ts";
+import type { ChangeLog, LoggedChange } from "../../changes/log.ts";
+import { listReverts, type RevertedChange } from "../../changes/reverts.ts";
 import type { Footprint } from "../../manifests/files/footprint.ts";
 import { memoizeLast } from "../../model/base/memoize.ts";
 import { boundsOf, preciseTime } from "../../model/base/period.ts";
 import type { PromotionLog } from "../../state/status/promotion-log.ts";
-import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import type { StackStatus } from "../../state/status/status-document.ts";
 import type { PromotionHealth } from "./obstacles.ts";
 import { contentKeyOf, findSoak, type KnownStack, type Soak, shorterPeriod } from "./soak.ts";
@@ -11,12 +13,7 @@ import { type FetchedTip, fromStoredTips, thinOut, toStoredTips } from "./tips.t
 
 /** What was known about a stack counts for this long while its state is unknown. */
 const UNKNOWN_MS_MAX = 30_000;
-/** How many earlier values of a stack are remembered, to recognize a revert. */
-const VALUES_MAX = 50;
 const ROLLBACKS_MAX = 5;
-const CONTENT = "content";
-/** The key of the declared children among a stack's `wantedValues`. */
-export const CHILDREN = "children";
 
 /** One stack at one moment. */
 export interface StackSample extends Pick<KnownStack, "content" | "name" | "records"> {
@@ -26,10 +23,8 @@ export interface StackSample extends Pick<KnownStack, "content" | "name" | "reco
   readonly footprint: Footprint;
   /** Whether it may not have seen what the newest commit changes. */
   readonly isDeciding: boolean;
-  /** The content at the newest commit, even if a window or a rollback holds that. */
-  readonly wantedContent: string | undefined;
-  /** More values from Git whose return to an earlier one is a revert, such as the version of each object. */
-  readonly wantedValues: ReadonlyMap<string, string>;
+  /** It has the newest commit, even if a window or a rollback holds that. */
+  readonly changeLog: ChangeLog | undefined;
 }
 
 export interface FamilySample {
@@ -63,12 +58,10 @@ export type StoredCandidates = Pick<StackStatus, "promotionLog" | "rolledBackCom
 
 interface StackLog {
   known: KnownStack | undefined;
-  /** By key: the values in order, each with the number of the first tip that had it. */
-  readonly values: Map<string, readonly { readonly value: string; readonly tipNumber: number }[]>;
-  wantedValues: StackSample["wantedValues"] | undefined;
+  readonly listReverts: typeof listReverts;
   decidingSinceMs: number | undefined;
-  /** The number of the last tip whose content it has applied. */
-  appliedTipNumber: number;
+  /** The number of the last tip that it has seen while it was not rolled back. */
+  seenTipNumber: number;
   /** The paths that it has read for any of the tips. */
   readonly paths: Set<string>;
 }
@@ -142,27 +135,19 @@ export class CandidateLog {
 
   /** Records one stack between two samples of all, so that a change is ascribed to the right tip. */
   recordStack(sample: StackSample, nowMs: number): void {
-    const { content, name, records, state } = sample;
+    const { changeLog, content, name, records, rolledBackFrom, state } = sample;
     const log = this.#stacks.get(name) ?? this.#addStack(name);
     const isDeciding = sample.isDeciding || state === "unknown";
     log.decidingSinceMs = isDeciding ? (log.decidingSinceMs ?? nowMs) : undefined;
     for (const path of sample.footprint) log.paths.add(path);
     // Until then, its status and records may be those from before a restart.
     if (state === "unknown" && log.known === undefined) return;
-    if (log.known === undefined) this.#recall(log, sample);
     if (state !== "unknown") {
       log.known = { name, atMs: nowMs, content, isHealthy: state === "healthy", records };
     }
-    if (sample.wantedContent !== undefined) this.#recordValue(log, CONTENT, sample.wantedContent);
-    if (sample.rolledBackFrom !== undefined) {
-      this.#recordRollback(log, sample, sample.rolledBackFrom);
-      return;
-    }
-    if (sample.wantedContent === content) log.appliedTipNumber = this.#tipNumber;
-    if (sample.wantedValues !== log.wantedValues) {
-      for (const [key, value] of sample.wantedValues) this.#recordValue(log, key, value);
-      log.wantedValues = sample.wantedValues;
-    }
+    for (const each of changeLog ? log.listReverts(changeLog) : []) this.#recordRevert(each);
+    if (rolledBackFrom !== undefined) this.#recordRollback(log, sample, rolledBackFrom);
+    else if (!sample.isDeciding) log.seenTipNumber = this.#tipNumber;
   }
 
   /** Notes that in the last sample, all stacks of the scope had rolled out the commit. */
@@ -255,10 +240,9 @@ export class CandidateLog {
   #addStack(name: string): StackLog {
     const log: StackLog = {
       known: undefined,
-      values: new Map(),
-      wantedValues: undefined,
+      listReverts: memoizeLast(listReverts),
       decidingSinceMs: undefined,
-      appliedTipNumber: 0,
+      seenTipNumber: this.#tips.find(({ contents }) => contents?.has(name))?.number ?? 0,
       paths: new Set(),
     };
     this.#stacks.set(name, log);
@@ -284,49 +268,34 @@ export class CandidateLog {
     });
   }
 
-  /** Takes a stack's earlier values from its records, so that a revert is recognized after a restart. */
-  #recall(log: StackLog, { name, records, wantedValues }: StackSample): void {
-    log.appliedTipNumber = this.#tips.find(({ contents }) => contents?.has(name))?.number ?? 0;
-    for (const record of records.toReversed()) {
-      if (record.trigger === "rollback") continue;
-      const tipNumber = this.#findTipNumber(record);
-      // A parent's records repeat the versions of its children.
-      const own = record.versions.filter(({ id }) => wantedValues.has(id));
-      for (const { id, before } of own) {
-        if (before !== null && !log.values.has(id)) this.#recordValue(log, id, before, 0);
-      }
-      const versions = own.map(({ id, after }) => [id, after] as const);
-      const digests = [
-        [CONTENT, record.content],
-        [CHILDREN, record.declarations],
-      ] as const;
-      for (const [key, value] of [...digests, ...versions]) {
-        if (value) this.#recordValue(log, key, value, tipNumber);
-      }
-    }
-  }
-
-  /** The first of the tips that has what the record rolled out. */
-  #findTipNumber({ commit, start }: RolloutRecord): number {
+  /**
+   * The number of the tip that brought a change. For an input, or a commit that was never among the tips,
+   * it is the tip of that moment. 0 if the change is older than all tips.
+   */
+  #findTipNumber({ arrival, isInput, seenAt }: LoggedChange): number {
+    // `seenAt` is rounded down to a second.
+    const endMs = Date.parse(seenAt) + 1_000;
     const tip =
-      this.#tips.find((each) => each.commit === commit) ??
-      this.#tips.findLast(({ fetchedAt }) => Date.parse(fetchedAt) > Date.parse(start));
-    return tip?.number ?? this.#tipNumber;
+      this.#tips.find(({ commit }) => commit === arrival && isInput !== true) ??
+      this.#tips.find(({ fetchedAt }) => Date.parse(fetchedAt) < endMs);
+    return tip?.number ?? 0;
   }
 
-  /** A rollback undoes the tips that the stack had applied. A later one may be the fix. */
-  #recordRollback(log: StackLog, { content, state }: StackSample, from: string): void {
+  /** A rollback undoes the tips with a change that the stack no longer runs, up to one that may be the fix. */
+  #recordRollback({ seenTipNumber }: StackLog, sample: StackSample, from: string): void {
+    const { changeLog, records, state } = sample;
     // A restored status may still show a rollback that a fix has ended.
     if (state === "unknown") return;
-    const { appliedTipNumber, values } = log;
-    const contents = values.get(CONTENT) ?? [];
-    const next = contents[contents.findLastIndex(({ value }) => value === content) + 1];
-    const fromNumber = this.#tips.find(({ commit }) => commit === from)?.number;
-    const first = Math.min(next?.tipNumber ?? Infinity, fromNumber ?? Infinity);
+    const running = changeLog && records[0] && listChangesIn(changeLog, records[0]);
+    const absent = (changeLog?.changes ?? [])
+      .filter((each) => each.only === undefined && running?.includes(each) === false)
+      .map((each) => this.#findTipNumber(each));
+    const fromNumber = this.#tips.find(({ commit }) => commit === from)?.number ?? Infinity;
+    const first = Math.min(fromNumber, ...absent);
+    const end = Math.min(seenTipNumber + 1, ...absent.filter((number) => number > fromNumber));
     const undone = this.#tips.filter(
       ({ commit, number, skipped }) =>
-        skipped !== "rolled-back" &&
-        (commit === from || (number >= first && number <= appliedTipNumber)),
+        skipped !== "rolled-back" && (commit === from || (number >= first && number < end)),
     );
     if (undone.length === 0) return;
     const commits = undone.map(({ commit }) => commit).toReversed();
@@ -334,18 +303,14 @@ export class CandidateLog {
     this.#update((tip) => (undone.includes(tip) ? { ...tip, skipped: "rolled-back" } : tip));
   }
 
-  /** A return to an earlier value reverts the tips that had any of the values in between. */
-  #recordValue(log: StackLog, key: string, value: string, tipNumber = this.#tipNumber): void {
-    const earlier = log.values.get(key) ?? [];
-    if (earlier.at(-1)?.value === value) return;
-    log.values.set(key, [...earlier.slice(-VALUES_MAX), { value, tipNumber }]);
-    const index = earlier.findLastIndex((each) => each.value === value);
-    if (index === -1) return;
-    const undone = earlier.slice(index + 1).map((each) => each.tipNumber);
+  #recordRevert({ change, revert, undone }: RevertedChange): void {
+    const [first, end] = [this.#findTipNumber(change), this.#findTipNumber(revert)];
     this.#update((tip) => {
-      const { number, skipped = "reverted" } = tip;
-      if (number < (undone[0] ?? Infinity) || number >= tipNumber) return tip;
-      return { ...tip, skipped, ...(undone.includes(number) && { undone: true }) };
+      const { commit, number, skipped = "reverted" } = tip;
+      if (number < first || number >= end) return tip;
+      const isUndone = undone.some(({ arrival }) => arrival === commit);
+      const marked = { ...tip, skipped, ...(isUndone && { undone: true as const }) };
+      return dequal(marked, tip) ? tip : marked;
     });
   }
 }

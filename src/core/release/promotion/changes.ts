@@ -1,77 +1,30 @@
+import { type ChangeLog, STACK_PREFIX } from "../../changes/log.ts";
+import { haveSameResult, isOwnChange } from "../../changes/remains.ts";
 import type { PromotedStack } from "../../report/messages/promotion.ts";
-import type { RolloutRecord } from "../../state/status/rollout-record.ts";
-
-type VersionChange = RolloutRecord["versions"][number];
 
 /**
- * Finds what a promotion moves in the rollouts that its commits caused in this cluster.
- * @param stacks Each parent comes before its children. The rollouts are newest first.
+ * The versions that a promotion moves in one stack. `undefined` if it leaves the stack's objects alone.
  * @param commits Those that the promotion adds to the branch.
+ * @param hide Hides the values that must stay out of Git.
  */
-export function listPromotedStacks(
-  stacks: readonly {
-    readonly name: string;
-    readonly isParent: boolean;
-    readonly rollouts: readonly RolloutRecord[];
-  }[],
+export function listPromotedVersions(
+  { changes }: ChangeLog,
   commits: ReadonlySet<string>,
-): readonly PromotedStack[] {
-  // A parent's rollouts repeat the versions of its children, so the children come first.
-  const listedIds = new Set<string>();
-  const promoted = stacks.toReversed().flatMap(({ isParent, name, rollouts }) => {
-    const included = selectRollouts(rollouts.toReversed(), commits);
-    // The stored history has gaps, behind which a version may be outdated.
-    const earlier = rollouts.filter(
-      ({ number, trigger }, index) =>
-        trigger !== "rollback" &&
-        number < (included[0]?.number ?? 0) &&
-        number + index === rollouts[0]?.number,
-    );
-    const changes = new Map<string, VersionChange>();
-    for (const change of included.flatMap((each) => each.versions)) {
-      const first = changes.get(change.id) ?? findBranchVersion(change, earlier);
-      changes.set(change.id, { ...first, after: change.after });
-    }
-    const versions = [...changes.values()].filter(
-      ({ after, before, id }) => after !== before && !listedIds.has(id),
-    );
-    for (const id of changes.keys()) listedIds.add(id);
-    const [previous] = earlier;
-    const hasNewContent = included.length > 0 && included.at(-1)?.content !== previous?.content;
-    return versions.length > 0 || (hasNewContent && !(isParent && previous === undefined))
-      ? [{ name, versions }]
-      : [];
+  hide: (text: string) => string,
+): PromotedStack["versions"] | undefined {
+  const own = changes.filter(isOwnChange);
+  const included = own.filter(({ commit, isInput }) => isInput !== true && commits.has(commit));
+  const previous = own[own.findLastIndex((each) => included.includes(each)) + 1];
+  const changesObjects = included.some(
+    ({ objects }) => objects?.some(({ id }) => !id.startsWith(STACK_PREFIX)) ?? true,
+  );
+  if (!changesObjects || haveSameResult(included[0], previous)) return undefined;
+  const moved = included.flatMap(({ objects = [] }) => objects.filter(({ version }) => version));
+  return [...Map.groupBy(moved, ({ id }) => id)].flatMap(([id, newestFirst]) => {
+    const before = newestFirst.at(-1)?.version?.before ?? null;
+    const after = newestFirst[0]?.version?.after ?? null;
+    return before === after
+      ? []
+      : { id, before: before && hide(before), after: after && hide(after) };
   });
-  return promoted.toReversed();
-}
-
-/** A hot-fix may have replaced the version that the last commit of the target branch had rolled out. */
-function findBranchVersion(
-  change: VersionChange,
-  earlier: readonly RolloutRecord[],
-): VersionChange {
-  const last = earlier.flatMap(({ versions }) => versions).find(({ id }) => id === change.id);
-  return last === undefined ? change : { ...change, before: last.after };
-}
-
-/**
- * The rollouts of the commits, with the rollbacks among them and just before them. The target branch
- * had no rollback, so its versions are those that the first rollback replaced.
- */
-function selectRollouts(
-  oldestFirst: readonly RolloutRecord[],
-  commits: ReadonlySet<string>,
-): readonly RolloutRecord[] {
-  const start = oldestFirst.findIndex(
-    ({ commit, trigger }) => trigger === "commit" && commits.has(commit),
-  );
-  if (start === -1) return [];
-  const previous = oldestFirst
-    .slice(0, start)
-    .findLastIndex(({ trigger }) => trigger !== "rollback");
-  const later = oldestFirst.slice(previous + 1);
-  const end = later.findIndex(
-    ({ commit, trigger }) => trigger !== "rollback" && !commits.has(commit),
-  );
-  return end === -1 ? later : later.slice(0, end);
 }

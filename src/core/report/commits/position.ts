@@ -1,8 +1,8 @@
 import { listChangesIn } from "../../changes/authors.ts";
 import { type ChangeLog, type LoggedChange, listChangesUpTo } from "../../changes/log.ts";
+import { haveSameResult, isOwnChange } from "../../changes/remains.ts";
 import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import { assess } from "../../state/verdict/assessment.ts";
-import { haveSameResult, isOwnChange } from "./remains.ts";
 import type { FollowingStack } from "./stack.ts";
 
 /** All that decides a commit's state in a stack. A standby has it too. */

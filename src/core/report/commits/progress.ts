@@ -1,6 +1,12 @@
 import { listChangesIn, listCommitsOf } from "../../changes/authors.ts";
 import { isMadeBy, isRejected, type LoggedChange, mayChange } from "../../changes/log.ts";
 import { isMereRepair } from "../../changes/own-changes.ts";
+import {
+  type ChangeRemains,
+  findRemains,
+  isOwnChange,
+  type RemainingObject,
+} from "../../changes/remains.ts";
 import type { CheckStatus } from "../../state/status/judgement.ts";
 import { changeOf } from "../../state/status/named-commit.ts";
 import { isGoodRollout, type RolloutRecord } from "../../state/status/rollout-record.ts";
@@ -9,7 +15,6 @@ import { hasSkippedChange, isSettled, withoutReady } from "../../state/status/st
 import { explainWindow } from "../messages/incidents.ts";
 import { describeStack } from "../messages/overview.ts";
 import { type LoggedStack, listRunning } from "./position.ts";
-import { type ChangeRemains, findRemains, isOwnChange, type RemainingObject } from "./remains.ts";
 
 /** The most urgent first. */
 export const COMMIT_STAGES = [

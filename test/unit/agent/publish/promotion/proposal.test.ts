@@ -99,6 +99,15 @@ test("a revert closes the pull request, even if it arrives while the agent and t
   ]);
 });
 
+test("a revert closes the pull request, even if its push has another release", async () => {
+  const { west, run, status } = await runProposed();
+  west.source.hasParents = true;
+  west.commit(release("web", "1.0.0"), false);
+  west.commit(release("web", "1.2.0"));
+  await run(3);
+  expect(await status()).toBe("failure: it was reverted by a later commit");
+});
+
 test("a force-push that removes the commit closes the pull request", async () => {
   const { west, run, status } = await runProposed();
   west.source.relation = "diverged";

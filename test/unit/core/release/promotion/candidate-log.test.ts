@@ -23,6 +23,8 @@ function at(timeMs: number): string {
 function play(steps: readonly Step[], { restarts = false } = {}) {
   let log = new CandidateLog();
   let records = [];
+  let changes = [];
+  let through = "";
   for (const [index, step] of steps.entries()) {
     const { tip, content, commit = tip, wanted = content, version = "1", isRolledBack } = step;
     const start = at(index * 20_000);
@@ -32,6 +34,14 @@ function play(steps: readonly Step[], { restarts = false } = {}) {
       const ended = records.map((each) => ({ ...each, healthy: { to: start, ...each.healthy } }));
       records = [{ commit, content, trigger, start, versions, healthy: { from: start } }, ...ended];
     }
+    if (changes[0]?.content !== wanted) {
+      const { after: before, version: earlier } = changes[0]?.objects[0] ?? {};
+      const moved = { before: earlier?.after ?? null, after: version };
+      const objects = [{ id: "Deployment", before, after: wanted, version: moved }];
+      const ended = changes.map((each) => ({ through, ...each }));
+      changes = [{ commit: tip, arrival: tip, seenAt: start, content: wanted, objects }, ...ended];
+    }
+    through = tip;
     const stack = {
       name: "web",
       content,
@@ -40,8 +50,7 @@ function play(steps: readonly Step[], { restarts = false } = {}) {
       rolledBackFrom: isRolledBack ? "c2" : undefined,
       footprint: [],
       isDeciding: false,
-      wantedContent: wanted,
-      wantedValues: new Map([["Deployment", version]]),
+      changeLog: { through, changes },
     } as const;
     if (restarts) log = new CandidateLog(structuredClone(log.stored));
     for (const offsetMs of [0, 19_000]) {
@@ -165,8 +174,7 @@ test("a restored status that still shows a rollback does not skip the fix", () =
     rolledBackFrom: "c2",
     footprint: [],
     isDeciding: true,
-    wantedContent: undefined,
-    wantedValues: new Map(),
+    changeLog: undefined,
   } as const;
   log.recordStack(restored, 80_000);
   expect(log.stored.rolledBackCommits).toEqual(["c2"]);

@@ -4,7 +4,7 @@ import {
   type LoggedChange,
   mayChange,
   UNRECORDED_ID,
-} from "../../changes/log.ts";
+} from "./log.ts";
 
 /**
  * What later changes have left of one object's change. `amended`: the object has changed again, but still has an
