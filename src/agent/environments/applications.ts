@@ -1,5 +1,7 @@
-import type { Declaration } from "../../core/children/declarations/declarations.ts";
-import { declareToolObject } from "../../core/children/declarations/declarations.ts";
+import {
+  type Declaration,
+  declareToolObject,
+} from "../../core/children/declarations/declarations.ts";
 import { withInheritedAccess } from "../../core/children/settings/inheritance.ts";
 import { GeneratorError } from "../../core/compat/argocd/application-set/parameters.ts";
 import {

@@ -1,4 +1,3 @@
-import { GITOPS_TOOL_FACTS } from "../../core/catalogue/delivery/agents.ts";
 import { SOURCE_KINDS } from "../../core/catalogue/delivery/automation.ts";
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { isListedForApply } from "../../core/compat/content/automation.ts";
@@ -18,7 +17,7 @@ import type { StackRules } from "../../core/plan/model/snapshot.ts";
  */
 export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
   return ownAndInheritedTools(stack)
-    .flatMap(({ name }) => GITOPS_TOOL_FACTS[name].installer ?? [])
+    .flatMap(({ installer }) => installer ?? [])
     .map((text) => ({
       manager: { kind: "exact", text },
       operation: "Apply",
@@ -44,7 +43,7 @@ export function compileToolRules(
     pruneBan: explainPruneBan(stack),
     tools: {
       names: tools.map(({ name }) => name),
-      toolTrackingPaths: tools.flatMap(({ name }) => GITOPS_TOOL_FACTS[name].trackingPaths),
+      toolTrackingPaths: tools.flatMap(({ trackingPaths }) => trackingPaths),
       ...(profileOf(stack).isRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),

@@ -3,7 +3,6 @@ import {
   type Declarations,
   scanUnreadDeclaration,
 } from "../../core/children/declarations/declarations.ts";
-import { readArgoObjects, withoutExcluded } from "../../core/compat/content/commit-objects.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { compileHealth } from "../../core/config/health-rules.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -94,9 +93,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   if (options.variables?.ok === false) return { ...options.variables, skippedInputs: [] };
   const variables = options.variables?.value;
   const { builder } = options.cache;
-  const fullContent =
+  const content =
     options.isRemoved === true ? NO_CONTENT : await readContent(commit, options, variables);
-  const content = withoutExcluded(fullContent, options);
   const { skippedInputs, retryAtMs } = content;
   const assemblyResult = await builder.assemble(content.objects, options);
   const { assembly, samples: oneObjectPerKind, scopeOf } = assemblyResult;
@@ -118,17 +116,17 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ].slice(0, PROBLEMS_MAX);
     return {
       ...secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs } as const),
-      ...(await readSoundParts({ ...fullContent, problems }, options, secretValues)),
+      ...(await readSoundParts({ ...content, problems }, options, secretValues)),
     };
   }
   const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
-  const argo = readArgoObjects(fullContent, options);
+  const { argoObjects } = content;
   const { warnings: hookWarnings, ...deleteHooks } = reviewDeleteHooks(assembly.value, options);
   const warnings = mergeRepeatedWarnings([
     ...hookWarnings,
     ...builder.findRendered(manifests).flatMap(warnOfGeneratedFields),
-    ...(options.scripts ? await findScriptWarnings(argo.argoObjects, options.scripts) : []),
+    ...(options.scripts ? await findScriptWarnings(argoObjects, options.scripts) : []),
     ...content.warnings,
     ...assembly.value.warnings,
     ...graph.warnings,
@@ -151,7 +149,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...(await cache.read(content.children, options, secretValues)),
     ...(await cache.readDataObjects(content.objects, options)),
     ...secretValues.maskMessages({ automation: content.automation }),
-    ...argo,
+    ...(argoObjects && { argoObjects }),
     generatedFor: content.children.generatedFor,
     defaultBranch: await readDefaultBranch(options),
     isComplete: unreadable.length + content.children.problems.length === 0,
@@ -172,7 +170,7 @@ async function readSoundParts(
   options: CheckOutOptions,
   secrets: SecretValues,
 ): Promise<Pick<Extract<CheckOutResult, { ok: false }>, "declarations" | "readable">> {
-  const { children, objects, problems, unparsedFiles } = content;
+  const { argoObjects, children, objects, problems, unparsedFiles } = content;
   if (options.children === undefined || unparsedFiles === undefined) return {};
   function isPermitted(documents: Partial<ParsedContent["children"]>): boolean {
     return findProjectViolations({ ...NO_CONTENT.children, ...documents }, options).length === 0;
@@ -189,7 +187,7 @@ async function readSoundParts(
   const declarations = {
     ...(await cache.read(sound, options, secrets)),
     ...(await cache.readDataObjects(objects, options)),
-    ...readArgoObjects(content, options),
+    ...(argoObjects && { argoObjects }),
     defaultBranch: await readDefaultBranch(options),
     isComplete: false,
     unparsed: [
@@ -211,7 +209,7 @@ export async function readManifests(
 ): Promise<readonly Manifest[]> {
   if (options.variables?.ok === false) return [];
   const variables = options.variables?.value;
-  const content = withoutExcluded(await readContent(commit, options, variables), options);
+  const content = await readContent(commit, options, variables);
   options.onSecrets?.(secretsOf(content, variables, options));
   if (content.problems.length > 0) return [];
   const { assembly } = await options.cache.builder.assemble(content.objects, options);

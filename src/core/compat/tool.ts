@@ -1,3 +1,4 @@
+import type { AgentFacts } from "../catalogue/delivery/agents.ts";
 import type { ToolName } from "../catalogue/delivery/tool-names.ts";
 import type { PullRequestOrigin, SourceOrder, StackConfig } from "../config/agent-config.ts";
 import type { ChartSecrets } from "../config/surroundings/credentials.ts";
@@ -6,8 +7,7 @@ import type { ParsedManifest, Warning } from "../manifests/manifest.ts";
 import type { Labelled } from "../manifests/stack-labels.ts";
 import type { Memos } from "../model/base/memoize.ts";
 import type { Problem } from "../model/base/problem.ts";
-import type { JsonObject } from "../model/object/json.ts";
-import { textAt } from "../model/object/json.ts";
+import { type JsonObject, textAt } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
 
@@ -20,10 +20,8 @@ export interface DeclaringKind extends Pick<ObjectId, "group" | "kind"> {
 }
 
 /** Another GitOps tool, whose objects Lockstep reads as declarations of child stacks. */
-export interface Tool {
+export interface Tool extends AgentFacts {
   readonly name: ToolName;
-  /** The name in messages. */
-  readonly title: string;
   /** The field rules for each kind that Lockstep reads, by `Kind.group`. */
   readonly fieldTables: ReadonlyMap<string, FieldTable>;
   readonly declaringKinds: readonly DeclaringKind[];

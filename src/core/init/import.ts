@@ -1,3 +1,4 @@
+import { DEFAULT_PROJECT } from "../compat/argocd/project.ts";
 import { sourcesOf } from "../compat/argocd/sources.ts";
 import { combineSurroundings } from "../compat/argocd/surroundings.ts";
 import { describeFinding } from "../compat/fields.ts";
@@ -37,16 +38,6 @@ export interface ImportResult {
     readonly what: string;
   }[];
 }
-
-/**
- * An AppProject spec that permits everything. It replaces a project that is missing from the
- * imported objects.
- */
-const UNRESTRICTED_PROJECT = {
-  sourceRepos: ["*"],
-  destinations: [{ server: "*", namespace: "*" }],
-  clusterResourceWhitelist: [{ group: "*", kind: "*" }],
-};
 
 /**
  * Converts Flux objects to top-level stacks in `observe` mode, for `lockstep init`. If `namespace` is
@@ -181,12 +172,7 @@ function convert(
     if (found !== undefined || id.kind !== "AppProject" || id.name === "default") return found;
     notes.push("spec.project: it was not found; restrict the stack with allow and serviceAccount");
     const { namespace } = object.id;
-    return {
-      ...object,
-      id: { ...id, namespace },
-      body: { spec: UNRESTRICTED_PROJECT },
-      findings: [],
-    };
+    return { ...object, id: { ...id, namespace }, body: DEFAULT_PROJECT, findings: [] };
   }
   const context = {
     parent,

@@ -1,4 +1,3 @@
-import { GITOPS_TOOL_FACTS } from "../catalogue/delivery/agents.ts";
 import { isAutomated } from "../compat/argocd/sync-policy.ts";
 import { findOtherAgentStatus, readLiveToolObject } from "../compat/tools/activity.ts";
 import { predecessorsOf } from "../compat/tools/tools.ts";
@@ -190,8 +189,7 @@ function findStillReconciled(scope: SwitchScope): readonly Problem[] {
   );
   const staying = new Set(scope.staying);
   return selected.flatMap((stack) => {
-    const activities = predecessorsOf(stack).flatMap(({ name }) => {
-      const { controllers, title } = GITOPS_TOOL_FACTS[name];
+    const activities = predecessorsOf(stack).flatMap(({ controllers, title }) => {
       const activity = { state: "running", title, objects } as const;
       return controllers.flatMap(({ kinds }) => kinds.map((kind) => [kind, activity] as const));
     });

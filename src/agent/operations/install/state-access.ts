@@ -1,4 +1,4 @@
-import { GITOPS_TOOL_FACTS, RESOURCE_SET } from "../../../core/catalogue/delivery/agents.ts";
+import { RESOURCE_SET } from "../../../core/catalogue/delivery/agents.ts";
 import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { argoNamespaceOf } from "../../../core/compat/argocd/surroundings.ts";
@@ -115,17 +115,16 @@ export function childAccess(stack: StackConfig, namespace: string): AccessRules 
  */
 export function otherAgentAccess(stack: StackConfig): AccessRules {
   if (stack.mode === "off") return [];
-  return predecessorsOf(stack).flatMap(({ name: tool }) => {
-    const { controllers, workloadKinds } = GITOPS_TOOL_FACTS[tool];
-    return [
+  return predecessorsOf(stack).flatMap(({ controllers, workloadKinds }) =>
+    [
       ...workloadKinds.map((kind) => ({ group: "apps", kind })),
       ...controllers
         .flatMap(({ kinds }) => kinds)
         .filter((kind) => kind !== RESOURCE_SET || stack.resourceSet !== undefined)
         .map(parseKind),
       ...controllers.flatMap(({ lease }) => (lease === undefined ? [] : { ...LEASE, name: lease })),
-    ].map((rule) => ({ ...rule, verbs: WATCH }));
-  });
+    ].map((rule) => ({ ...rule, verbs: WATCH })),
+  );
 }
 
 /** Access to the projects, Secrets and settings in Argo CD's namespace, for the children that it declares. */

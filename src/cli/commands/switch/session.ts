@@ -3,7 +3,6 @@ import { releaseStack } from "../../../agent/operations/release/stack.ts";
 import { forgetDeployments } from "../../../agent/operations/release/state.ts";
 import { selectAll } from "../../../agent/runtime/selections.ts";
 import { readStateObject } from "../../../agent/state/store.ts";
-import { GITOPS_TOOL_FACTS } from "../../../core/catalogue/delivery/agents.ts";
 import type { Tool } from "../../../core/compat/tool.ts";
 import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
 import { findClusterSecret, identifyCluster } from "../../../core/config/surroundings/cluster.ts";
@@ -253,8 +252,7 @@ export class Session {
   }
 
   async #listWorkloads(): Promise<readonly JsonObject[]> {
-    const lists = this.#options.tools.flatMap(({ name }) => {
-      const { controllers, partOf, workloadKinds } = GITOPS_TOOL_FACTS[name];
+    const lists = this.#options.tools.flatMap(({ controllers, partOf, workloadKinds }) => {
       const selectors = new Set(
         controllers.map((each) => each.labelSelector ?? `app.kubernetes.io/part-of=${partOf}`),
       );

@@ -1,7 +1,7 @@
 import type { ToolName } from "./tool-names.ts";
 
 /** How to recognise another GitOps agent in a cluster. */
-interface AgentFacts {
+export interface AgentFacts {
   readonly title: string;
   /** The value of `app.kubernetes.io/part-of` on the workloads of its controllers. */
   readonly partOf: string;

@@ -50,7 +50,7 @@ export interface Applier {
   readonly keepMark?: TrackingMark;
 }
 
-const TRACKING_ID = "argocd.argoproj.io/tracking-id";
+export const TRACKING_ID = "argocd.argoproj.io/tracking-id";
 
 export const ARGO_MANAGER = "argocd-controller";
 

@@ -1,6 +1,5 @@
 import type { TagRules } from "../../model/versions/tags.ts";
-import type { ToolName } from "../delivery/tool-names.ts";
-import { CONVENTIONS } from "../delivery/tool-names.ts";
+import { CONVENTIONS, type ToolName } from "../delivery/tool-names.ts";
 
 /**
  * The rules in which Lockstep, Flux and Argo CD differ. A child that stands for a tool's object

@@ -15,8 +15,7 @@ import type { ArgoObject, LiveArgo } from "../../config/surroundings/objects.ts"
 import { findProjectDenial } from "../../config/values/project-limits.ts";
 import { haveSameItems, type Memos } from "../../model/base/memoize.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
-import type { Declarations } from "../declarations/declarations.ts";
-import { declareToolObject } from "../declarations/declarations.ts";
+import { type Declarations, declareToolObject } from "../declarations/declarations.ts";
 import type { ChildConfig } from "../settings/inheritance.ts";
 import type { NameInput } from "../settings/names.ts";
 import { recordedDeclarationOf } from "../settings/record.ts";

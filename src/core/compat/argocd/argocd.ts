@@ -1,3 +1,4 @@
+import { GITOPS_TOOL_FACTS } from "../../catalogue/delivery/agents.ts";
 import { type Tool } from "../tool.ts";
 import { mapApplication } from "./application.ts";
 import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
@@ -7,8 +8,8 @@ import { mapApplicationSet, splitSet } from "./set-mapping.ts";
 import { splitIntoStacks } from "./sources.ts";
 
 export const ARGO_CD: Tool = {
+  ...GITOPS_TOOL_FACTS.argocd,
   name: "argocd",
-  title: "Argo CD",
   fieldTables: new Map([
     ["Application.argoproj.io", APPLICATION_FIELDS],
     ["ApplicationSet.argoproj.io", APPLICATION_SET_FIELDS],

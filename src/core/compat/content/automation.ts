@@ -13,8 +13,8 @@ import type { Problem } from "../../model/base/problem.ts";
 import { objectAt, textAt } from "../../model/object/json.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { findToolOfKind, toolsNamed } from "../tools/tools.ts";
-import type { AutomationServer } from "./automation-references.ts";
 import {
+  type AutomationServer,
   type DenyAccess,
   findReferenceDenial,
   findServer,

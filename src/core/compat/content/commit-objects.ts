@@ -1,16 +1,14 @@
 import type { StackConfig } from "../../config/agent-config.ts";
 import { isExcluded } from "../../config/surroundings/model.ts";
-import type { ArgoObject } from "../../config/surroundings/objects.ts";
-import { readArgoObject } from "../../config/surroundings/objects.ts";
-import type { ParsedManifest, Warning } from "../../manifests/manifest.ts";
-import { formatLocation } from "../../manifests/manifest.ts";
+import { type ArgoObject, readArgoObject } from "../../config/surroundings/objects.ts";
+import { formatLocation, type ParsedManifest, type Warning } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { mayDeclareProjects } from "../argocd/project.ts";
 import { GROUPS } from "../flux/names.ts";
 import { replacedIdOf } from "../flux/replaced-object.ts";
 import { toolsNamed } from "../tools/tools.ts";
-import type { AutomationNeeds } from "./automation.ts";
-import { chooseAutomation, isListedForApply } from "./automation.ts";
+import { type AutomationNeeds, chooseAutomation, isListedForApply } from "./automation.ts";
 import type { DenyAccess } from "./automation-references.ts";
 import { matchObjectsOfChildren } from "./subfolders.ts";
 
@@ -22,15 +20,22 @@ export interface CommitObjects {
   readonly problems: readonly Problem[];
   readonly warnings: readonly Warning[];
   readonly automation?: AutomationNeeds;
+  readonly argoObjects?: readonly ArgoObject[];
 }
 
-interface Options extends Pick<StackConfig, "children"> {
-  readonly stack?: StackConfig | undefined;
-  readonly defaultNamespace: string;
+/** The content as the stack applies it, and what it says about Argo CD. */
+export function divideWithTools<Content extends CommitObjects>(
+  whole: Content,
+  stack: StackConfig,
+  deny: DenyAccess,
+): Content {
+  const content = chooseToolObjects(whole, stack, deny);
+  const argoObjects = readArgoObjects(content, stack);
+  return { ...withoutExcluded(content, stack), ...(argoObjects.length > 0 && { argoObjects }) };
 }
 
 /** Drops what stays with Flux or belongs to a child, and adds the tool's objects that are applied after all. */
-export function divideWithTools<Content extends CommitObjects>(
+function chooseToolObjects<Content extends CommitObjects>(
   whole: Content,
   stack: StackConfig,
   deny: DenyAccess,
@@ -82,11 +87,11 @@ function withoutObjects(
 }
 
 /** Leaves out the objects whose kind an Application does not manage. */
-export function withoutExcluded<Content extends CommitObjects>(
+function withoutExcluded<Content extends CommitObjects>(
   content: Content,
-  { stack }: Options,
+  stack: StackConfig,
 ): Content {
-  const filter = stack?.parent?.argocd?.kindFilter;
+  const filter = stack.parent?.argocd?.kindFilter;
   const excluded = new Set(
     filter && content.objects.flat().filter(({ id }) => isExcluded(filter, id)),
   );
@@ -105,21 +110,18 @@ export function withoutExcluded<Content extends CommitObjects>(
 }
 
 /** Argo CD's Secrets and settings among all objects of a commit, also the excluded ones. */
-export function readArgoObjects(
+function readArgoObjects(
   { objects, children }: CommitObjects,
-  { children: settings, defaultNamespace, stack }: Options,
-): { readonly argoObjects?: readonly ArgoObject[] } {
-  if (settings?.from.includes("argocd") !== true) return {};
-  const filter = stack?.parent?.argocd?.kindFilter;
-  const argoObjects = [...children.toolDocuments, ...objects.flat()].flatMap(
-    ({ id, body, location }) => {
-      if (id.group !== "") return [];
-      const namespace = id.namespace || defaultNamespace;
-      const found = readArgoObject({ ...id, namespace }, body, formatLocation(location));
-      // Credentials are read from the cluster, which an excluded Secret does not reach.
-      const isUnusable = found?.hasCredentials === true && filter && isExcluded(filter, id);
-      return found === undefined || isUnusable ? [] : found;
-    },
-  );
-  return argoObjects.length === 0 ? {} : { argoObjects };
+  stack: StackConfig,
+): readonly ArgoObject[] {
+  if (!mayDeclareProjects(stack)) return [];
+  const filter = stack.parent?.argocd?.kindFilter;
+  return [...children.toolDocuments, ...objects.flat()].flatMap(({ id, body, location }) => {
+    if (id.group !== "") return [];
+    const namespace = id.namespace || stack.namespace;
+    const found = readArgoObject({ ...id, namespace }, body, formatLocation(location));
+    // Credentials are read from the cluster, which an excluded Secret does not reach.
+    const isUnusable = found?.hasCredentials === true && filter && isExcluded(filter, id);
+    return found === undefined || isUnusable ? [] : found;
+  });
 }

@@ -1,3 +1,4 @@
+import { GITOPS_TOOL_FACTS } from "../../catalogue/delivery/agents.ts";
 import type { Mapping, MappingContext, Tool, ToolObject } from "../tool.ts";
 import { generatedIdsOf } from "./artifact-generator.ts";
 import { mapHelmRelease } from "./helm-release.ts";
@@ -8,8 +9,8 @@ import { mapResourceSet, stackNamesOfResourceSet } from "./resource-set-mapping.
 import { FLUX_TABLES } from "./tables.ts";
 
 export const FLUX: Tool = {
+  ...GITOPS_TOOL_FACTS.flux,
   name: "flux",
-  title: "Flux",
   fieldTables: FLUX_TABLES,
   declaringKinds: [
     {

@@ -8,8 +8,7 @@ import type { Tool, ToolObject } from "../../compat/tool.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { readLabels } from "../../manifests/stack-labels.ts";
-import type { ObjectId } from "../../model/object/object-id.ts";
-import { kindKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
 
 export const TOOLS: Readonly<Record<ToolName, Tool>> = { flux: FLUX, argocd: ARGO_CD };
 

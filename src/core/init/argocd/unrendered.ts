@@ -1,5 +1,4 @@
-import type { Declarations } from "../../children/declarations/declarations.ts";
-import { declareToolObject } from "../../children/declarations/declarations.ts";
+import { type Declarations, declareToolObject } from "../../children/declarations/declarations.ts";
 import { buildStackTree } from "../../children/tree.ts";
 import { manifestOfRoot } from "../../compat/roots.ts";
 import { readToolObject, TOOLS } from "../../compat/tools/tools.ts";

@@ -1,5 +1,5 @@
-import type { ToolName } from "../../catalogue/delivery/tool-names.ts";
-import { CONVENTIONS } from "../../catalogue/delivery/tool-names.ts";
+import { CONVENTIONS, type ToolName } from "../../catalogue/delivery/tool-names.ts";
+import { ARGO_LABEL, ARGO_MANAGER, TRACKING_ID } from "../../catalogue/delivery/tracking.ts";
 import { ownEntryOf } from "../../drift/ownership/field-owners.ts";
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
@@ -230,13 +230,9 @@ function findFlux(
   };
 }
 
-const TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id";
-const INSTANCE_LABEL = "app.kubernetes.io/instance";
-
 function findArgo(live: JsonObject, manifest: JsonObject): OtherGitOpsTool | undefined {
   const trackingId =
-    annotationOf(manifest, TRACKING_ANNOTATION) === undefined &&
-    annotationOf(live, TRACKING_ANNOTATION);
+    annotationOf(manifest, TRACKING_ID) === undefined && annotationOf(live, TRACKING_ID);
   const application =
     typeof trackingId === "string" ? trackingId.split(":")[0] : findArgoInstanceLabel(live);
   if (application === undefined) return undefined;
@@ -249,10 +245,10 @@ function findArgo(live: JsonObject, manifest: JsonObject): OtherGitOpsTool | und
 
 /** The instance label, if Argo CD's field manager owns it. Many other tools set it too. */
 function findArgoInstanceLabel(live: JsonObject): string | undefined {
-  const label = labelOf(live, INSTANCE_LABEL);
+  const label = labelOf(live, ARGO_LABEL.key);
   if (label === undefined) return undefined;
-  const path = metadataPath("labels", INSTANCE_LABEL);
-  const isSetByArgo = readEntriesOf(live, ["argocd-controller"]).some(({ fields }) =>
+  const path = metadataPath("labels", ARGO_LABEL.key);
+  const isSetByArgo = readEntriesOf(live, [ARGO_MANAGER]).some(({ fields }) =>
     hasPath(fields, path),
   );
   return isSetByArgo ? label : undefined;

@@ -24,7 +24,8 @@ type Level = JsonObject & { readonly tool?: "flux" | "argocd" };
 function descendant(...levels: readonly Level[]): StackConfig {
   const declarations = levels.map(({ tool, ...spec }, index): Declaration => {
     const name = `level-${index}`;
-    const id = { group: "", kind: "Kustomization", namespace: "cart", name };
+    const kind = tool === "argocd" ? "Application" : "Kustomization";
+    const id = { group: "", kind, namespace: "cart", name };
     const children = tool === undefined && { children: { from: ["lockstep"] } };
     const origin = tool && { tool: { name: tool, id, prunesOnRemoval: true } };
     return { ...declare(name, { source: { path: name }, ...children, ...spec }), ...origin };
