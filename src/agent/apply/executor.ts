@@ -13,8 +13,9 @@ import { type ApplySetScope, scopeOf, unionScopes } from "../../core/state/inven
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import { isRefusal, type StateStore } from "../state/store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { Announcer } from "./announcer.ts";
 import {
   acknowledgeRevertRequests,
@@ -59,6 +60,7 @@ export interface Execution {
 
 interface ExecutorDeps {
   readonly state: StateStore;
+  readonly holds: Pick<StackHolds, "allowsReverts" | "allowsWrites">;
   readonly source: Pick<SourceTracker, "inputs" | "storeRevision" | "target">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
   readonly requests: SlowRequests;
@@ -156,10 +158,10 @@ export class Executor {
   }
 
   async #send(plan: Plan, context: PlanContext, isAllowed: () => boolean): Promise<StepOutcomes> {
-    const { source, state } = this.#deps;
+    const { holds, source, state } = this.#deps;
     if (isAllowed()) await state.read();
     if (!isAllowed()) return NOTHING_SENT;
-    if (!state.allowsReverts) {
+    if (!holds.allowsReverts) {
       // A suspended stack records its revision too, and may be resumed while Git is down.
       await source.storeRevision(plan);
       return NOTHING_SENT;
@@ -171,7 +173,7 @@ export class Executor {
       const { revision, writes } = source.target;
       const isCurrent =
         revision?.commit === plan.revision && writes === (onlyReverts ? "reverts" : "all");
-      const isAllowedByState = context.isStateRefused ? state.allowsReverts : state.allowsWrites;
+      const isAllowedByState = context.isStateRefused ? holds.allowsReverts : holds.allowsWrites;
       return isAllowed() && isAllowedByState && isCurrent;
     }
     const steps = listSteps(plan, onlyReverts);

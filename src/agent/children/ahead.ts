@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import {
   haveSameLocation,
@@ -9,13 +10,13 @@ import {
   withUnreadChildren,
 } from "../../core/children/declarations/newest-declarations.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
-import { type ChildrenAhead, parseChildrenAhead } from "../../core/state/records/children-ahead.ts";
-import { rollbackKeyOf } from "../../core/state/records/stored-rollback.ts";
+import { type ChildrenAhead } from "../../core/state/holds/children-ahead.ts";
+import { rollbackKeyOf } from "../../core/state/holds/stored-rollback.ts";
 import { hasWorkedSinceTarget } from "../../core/state/rollback/child-rollback.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { Target } from "../../core/target/target.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** What the children get while they follow commits that their parent does not run. */
@@ -33,7 +34,13 @@ interface Given {
 
 /** Lets the children go on with the newest commit while their parent is invalid or rolled back. */
 export class AheadTracker {
-  #last: { readonly key: readonly unknown[]; readonly ahead: Ahead | undefined } | undefined;
+  #last:
+    | {
+        readonly key: readonly unknown[];
+        readonly stored: ChildrenAhead | undefined;
+        readonly ahead: Ahead | undefined;
+      }
+    | undefined;
 
   /**
    * Call it after each activation of the parent. It stores what a restart must know before it returns.
@@ -41,33 +48,38 @@ export class AheadTracker {
    * @throws {ClusterError}
    */
   async update({ source, state }: RunningStack, given: Given): Promise<Ahead | undefined> {
-    const { childrenAhead: text = "", revision } = (await state.read()).content;
+    const { childrenAhead: stored, revision } = (await state.read()).content;
     const { active, target, tipDeclarations } = source;
     if (target.kind === "superseded") return this.#last?.ahead;
-    if (target.kind === "tip" || (text === "" && !letsChildrenGo(target, given))) {
+    if (target.kind === "tip" || (stored === undefined && !letsChildrenGo(target, given))) {
       this.#last = undefined;
       // Until the tip is recorded, a restart would return to the earlier revision.
-      if (text !== "" && revision === target.commit) {
+      if (stored !== undefined && revision === target.commit) {
         await state.write(() => ({ childrenAhead: undefined }));
       }
       return undefined;
     }
-    const rollback = source.pins.requestedRollback;
+    const rollback = source.holds.rollback.requested;
     const key = [
       active,
-      source.held.declarations,
+      source.holds.declarations.hold?.declarations,
       tipDeclarations,
       target.tip.state,
-      source.pins.isCalendarClosed,
+      source.holds.window.isClosed,
       rollback && rollbackKeyOf(rollback),
     ];
-    if (haveSameItems(this.#last?.key ?? [], [...key, text])) return this.#last?.ahead;
-    const ahead = await findAhead(source, given, parseChildrenAhead(text));
-    const childrenAhead = ahead ? JSON.stringify({ ...ahead, declarations: undefined }) : text;
+    const last = this.#last;
+    if (last && haveSameItems(last.key, key) && dequal(last.stored, stored)) return last.ahead;
+    const ahead = await findAhead(source, given, stored);
+    const childrenAhead = ahead ? withoutDeclarations(ahead) : stored;
     await state.write(() => ({ childrenAhead }));
-    this.#last = { key: [...key, childrenAhead], ahead };
+    this.#last = { key, stored: childrenAhead, ahead };
     return ahead;
   }
+}
+
+function withoutDeclarations({ declarations: _, ...stored }: Ahead): ChildrenAhead {
+  return stored;
 }
 
 function isInOwnWindow(target: Target<unknown>, { hasOnlySyncWindows }: Given): boolean {
@@ -87,7 +99,7 @@ async function findAhead(
   stored: ChildrenAhead | undefined,
 ): Promise<Ahead | undefined> {
   const own = source.active?.declarations;
-  const requested = source.pins.requestedRollback;
+  const requested = source.holds.rollback.requested;
   const key = requested && rollbackKeyOf(requested);
   const isNewRollback = key !== undefined && key !== stored?.rollback?.key;
   const { newest, unread } = await findNewest(source, given, stored, isNewRollback);
@@ -119,14 +131,14 @@ async function findNewest(
   const kept = findKept(source, given);
   if (kept !== undefined) return { newest: kept, unread: [] };
   // A closed window keeps a child that the tip no longer declares.
-  if (target.tip.state === "valid" && (!source.pins.isCalendarClosed || isNewRollback)) {
+  if (target.tip.state === "valid" && (!source.holds.window.isClosed || isNewRollback)) {
     return { newest: tipDeclarations, unread: [] };
   }
   const own = (await readFallback(source, isNewRollback && !given.declarations))?.declarations;
   const newer = stored?.newer ?? [];
   const earlier = given.declarations ?? (own && withUnreadChildren(own, new Set(newer)));
   const readable = overlayDeclarations(earlier, tipDeclarations);
-  const isFrozen = source.pins.isCalendarClosed && !isNewRollback;
+  const isFrozen = source.holds.window.isClosed && !isNewRollback;
   const newest =
     readable && isFrozen ? holdNewSettings(readable, [given.declarations, own], newer) : readable;
   const names = new Set(newest?.children.map(({ name }) => name));
@@ -134,16 +146,22 @@ async function findNewest(
 }
 
 /** The declarations that a setting of Flux or Argo CD keeps from following the tip. */
-function findKept({ active, held, target }: SourceTracker, given: Given): Declarations | undefined {
-  return held.declarations ?? (isInOwnWindow(target, given) ? active?.declarations : undefined);
+function findKept(
+  { active, holds, target }: SourceTracker,
+  given: Given,
+): Declarations | undefined {
+  return (
+    holds.declarations.hold?.declarations ??
+    (isInOwnWindow(target, given) ? active?.declarations : undefined)
+  );
 }
 
 /** The parent's newest stored revision. At the start of a rollback, that is the one which it undoes. */
 async function readFallback(
-  { active, loader, pins }: SourceTracker,
+  { active, holds, loader }: SourceTracker,
   readsUndone: boolean,
 ): Promise<Checkout | undefined> {
-  const { from = "", fromInputs } = pins.requestedRollback ?? {};
+  const { from = "", fromInputs } = holds.rollback.requested ?? {};
   const at = { commit: from, inputs: fromInputs };
   return (readsUndone ? await loader.readToCompare(at) : undefined) ?? active;
 }
@@ -155,7 +173,7 @@ function divide(
   given: Given,
 ): { readonly pinned: string[]; readonly changed: string[] } {
   const history = source.target.pin.history ?? { kept: [], undone: [] };
-  const isOneStep = source.pins.requestedRollback?.oneStep === true;
+  const isOneStep = source.holds.rollback.requested?.oneStep === true;
   const inTarget = new Set(target.children.map(({ name }) => name));
   // These had left the parent's revision before the rollback's target.
   const { changedChildren: changedBefore = [], movedChildren: movedBefore = [] } =

@@ -24,8 +24,8 @@ import {
   summarizeChildren,
 } from "../../core/report/status/children.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
+import { keepsRollback } from "../../core/state/holds/stored-rollback.ts";
 import { readStoredState } from "../../core/state/objects/state-config-map.ts";
-import { keepsRollback } from "../../core/state/records/stored-rollback.ts";
 import type { ChildrenStatus } from "../../core/state/status/children-status.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
@@ -35,7 +35,7 @@ import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { mapInSlices, takeTurnsInGroups } from "../runtime/turns.ts";
-import type { SourceLink } from "../source/tracker.ts";
+import type { SourceLink } from "../target/tracker.ts";
 import { listFollowers } from "./affected-children.ts";
 import { ArgoWatch } from "./argo-watch.ts";
 import { compareChildren } from "./comparison.ts";
@@ -308,7 +308,7 @@ export class ChildStacks {
           const child = this.#lookup.running(name);
           if (child === undefined) return this.#lookup.isInTransition(name);
           // A child that cannot run must not keep a fix from its parent.
-          return child.source.pins.parentRollback.openRequest && !child.errors.has("cluster");
+          return child.holds.rollback.ofParent.openRequest && !child.errors.has("cluster");
         }),
       isKeptByChild: (since) =>
         this.#listChildren(config).some(({ name }) => {
@@ -355,7 +355,7 @@ export class ChildStacks {
       searchChanges: async (files) => this.starting.searchChanges(config, files, ports),
     });
     if (state !== "pending") this.projects.onPublished(config.name, stack, tip.commit);
-    if (this.feedOf(config.name).record.isProvisional === true) stack.projectHold.check();
+    if (this.feedOf(config.name).record.isProvisional === true) stack.holds.project.check();
     background.watch(this.starting.search(this.#listNewApplications(config), ports, true));
   }
 
@@ -365,7 +365,7 @@ export class ChildStacks {
    */
   async #prepareInputs(
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
-    { environments, source: { active, held } }: RunningStack,
+    { environments, holds, source: { active } }: RunningStack,
   ): Promise<void> {
     if (!this.runsChildren) return;
     if (active !== undefined) await environments?.follow(active.desired.revision);
@@ -374,7 +374,7 @@ export class ChildStacks {
     if (declarations === undefined) return;
     await preloadEmbeddedYaml(declarations, this.#memos);
     // Such a parent publishes other declarations than its own.
-    if (held.declarations !== undefined || this.#lookup.recordOf(config.name).isAhead) return;
+    if (holds.has("declarations") || this.#lookup.recordOf(config.name).isAhead) return;
     const input = { ...this.#treeInput, agentNamespace };
     await mapInSlices(listPreloads(config.name, declarations, input), (preload) => preload());
   }
@@ -604,18 +604,18 @@ export class ChildStacks {
  * The child's status, or `undefined` if it comes from a pass that began before the child's newest commit, manual
  * sync or answer to its parent's rollback.
  */
-export function currentStatusOf({ source, state, status }: RunningStack): StackStatus | undefined {
-  const { parentRollback, requestedRollback } = source.pins;
-  const { allowsDowngrade, inheritedFrom, since } = requestedRollback ?? {};
+export function currentStatusOf({ holds, source, status }: RunningStack): StackStatus | undefined {
+  const { ofParent, requested } = holds.rollback;
+  const { allowsDowngrade, inheritedFrom, since } = requested ?? {};
   const predatesRollback =
-    parentRollback.isAboutToAnswer ||
+    ofParent.isAboutToAnswer ||
     (inheritedFrom !== undefined &&
       (status.rollback?.since !== since || status.rollback?.allowsDowngrade !== allowsDowngrade));
-  const isOutdated = predatesRollback || statusPredatesSync({ state, status });
+  const isOutdated = predatesRollback || statusPredatesSync({ holds, status });
   return status.tip === source.tip && !isOutdated ? status : undefined;
 }
 
 /** Whether a manual stack's status is from before the sync that is now running. */
-function statusPredatesSync({ state, status }: Pick<RunningStack, "state" | "status">): boolean {
-  return status.suspended?.manual === true && !state.awaitsSync;
+function statusPredatesSync({ holds, status }: Pick<RunningStack, "holds" | "status">): boolean {
+  return status.suspended?.manual === true && !holds.has("approval");
 }

@@ -1,11 +1,11 @@
 import pLimit from "p-limit";
+import type { ChangedStacks } from "../../core/changes/content.ts";
 import { declarationsByName } from "../../core/changes/content.ts";
 import { pathsInDeclaration } from "../../core/children/declarations/declarations.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import type { ChangedStacks } from "../../core/target/facts.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions } from "../source/comparer.ts";
@@ -83,7 +83,7 @@ export async function compareChildren(
       [changes, changesFromActiveToBefore].some((each) => each?.touches(footprint) ?? true);
     if (!mayHaveChanged) return new Set<string>();
     const whole = { ...options, onlyChildren: undefined };
-    const result = await child.pins.comparer.compareCommits(before, revision, whole);
+    const result = await child.comparer.compareCommits(before, revision, whole);
     if (result === "unknown" && options.countsUnknown === true && changes.touches(footprint)) {
       return new Set([config.name]);
     }

@@ -155,9 +155,9 @@ export class DeleteHooks {
 
   /** @returns whether it is stored. */
   async #store(removalStage: RemovalStage, { mayWrite, plan }: RemovalPass): Promise<boolean> {
-    const { queue, source, state } = this.#deps.stack;
+    const { holds, queue, source, state } = this.#deps.stack;
     await state.write(() =>
-      mayWrite() && state.allowsWrites && source.isCurrent(plan.revision) ? { removalStage } : {},
+      mayWrite() && holds.allowsWrites && source.isCurrent(plan.revision) ? { removalStage } : {},
     );
     const isStored = state.current?.content.removalStage === removalStage;
     if (isStored) queue.requestPass();

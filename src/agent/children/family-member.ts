@@ -129,7 +129,7 @@ export class FamilyMember {
       // A branch that is reset to a confirmed commit needs a new confirmation.
       return [confirmedPrune, earlierConfirmedPrune === source?.tip ? "" : earlierConfirmedPrune];
     });
-    const found = (await stack.source.pins.unchanged.list(revision)).filter(
+    const found = (await stack.source.unchanged.list(revision)).filter(
       ({ id, message }, index, all) =>
         commands.includes(id) ||
         (message.toLowerCase().includes(PRUNE_TRAILER.toLowerCase()) &&

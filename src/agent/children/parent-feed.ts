@@ -207,7 +207,7 @@ export class ParentFeed {
     { source }: StackSetup["ports"],
     { isUpgradeAwaited, searchChanges }: PublishOptions,
   ): Promise<void> {
-    const { active, pins } = parent.source;
+    const { active, holds } = parent.source;
     const { target: own } = parent.source;
     const withdrawal = this.#findWithdrawal(parent);
     const ahead = await this.#ahead.update(parent, { ...this.#given, ...withdrawal });
@@ -218,7 +218,7 @@ export class ParentFeed {
     const changes = isNew ? await readChanges(previous.commit, commit, source) : undefined;
     if (changes !== undefined) await searchChanges(changes.files);
     const changedSinceUpgrade =
-      active && (await pins.upgradeHold.findChangedChildren(active, isUpgradeAwaited));
+      active && (await holds.upgrade.findChangedChildren(active, isUpgradeAwaited));
     const overrides = await updateWindowOverrides(this.#name, parent, this.#family, !!ahead);
     if (this.#family.running(this.#name) !== parent || parent.source.active !== active) return;
     const untouched = isNew ? findUntouched(this.#name, changes, this.#family) : undefined;
@@ -226,7 +226,7 @@ export class ParentFeed {
       { ...previous, ...withdrawal },
       {
         target,
-        declarations: parent.source.held.declarations ?? active?.declarations,
+        declarations: parent.holds.declarations.hold?.declarations ?? active?.declarations,
         environments: parent.environments?.publish(previous.declarations),
         staysAt: untouched ?? previous.staysAt,
         ahead,
@@ -241,7 +241,7 @@ export class ParentFeed {
       ...record,
       isProvisional,
       changedSinceUpgrade,
-      exemptFromUpgradeHold: pins.upgradeHold.exemptChildren,
+      exemptFromUpgradeHold: holds.upgrade.exemptChildren,
       state: this.#record.state,
     };
     const keys = ["declarations", "hasFirstResult", "isStalled"] as const;
@@ -262,7 +262,7 @@ export class ParentFeed {
     const { children = [], toolObjects = [] } = declarations ?? {};
     const hasChildren = this.#family.tree().children.get(this.#name)?.stacks.length;
     if (children.length + toolObjects.length === 0 && !hasChildren) return false;
-    const isHeld = parent.projectHold.check() !== undefined && !hasInvalidDeclaration(parent);
+    const isHeld = parent.holds.project.check() !== undefined && !hasInvalidDeclaration(parent);
     const isNew = declarations !== this.#record.declarations;
     return (isHeld && isNew) || this.#record.isProvisional === true;
   }

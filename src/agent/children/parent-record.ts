@@ -8,7 +8,7 @@ import type { StoredState } from "../../core/state/objects/state-config-map.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { PinForChildren } from "../../core/target/facts.ts";
 import { hasTipFailed, type Target } from "../../core/target/target.ts";
-import type { ChildRelease } from "../source/released-children.ts";
+import type { ChildRelease } from "../target/holds/released-children.ts";
 import type { Ahead } from "./ahead.ts";
 
 /** How a parent's rollback divides its children. */

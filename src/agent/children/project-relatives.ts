@@ -7,24 +7,11 @@ import { describeRef } from "../../core/config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
+import type { ProjectWait } from "../target/holds/context.ts";
 import { fetcherOf } from "./prune-totals.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 import type { StartingRelatives } from "./starting-relatives.ts";
-
-/** Why the limits of a stack's AppProject may not be those of its commit yet. */
-export interface ProjectWait {
-  readonly cause:
-    | "replaced"
-    | "provisional"
-    | "unread"
-    | "unfetched"
-    | "behind"
-    | "starting"
-    | "unsearched";
-  /** The stack that must make progress. */
-  readonly stack: string;
-}
 
 /**
  * Each stack reads a commit at its own pace, and any of them may declare an AppProject. So an Application

@@ -229,10 +229,13 @@ function explainReadOnly(
   lookup: StackLookup,
 ): Message | undefined {
   const { name, mode, parent } = ancestor;
-  const state = lookup.running(name)?.state;
-  if (state?.current === undefined) return { code: "AncestorStarting", stack: name };
-  if (!state.allowsWrites && !state.awaitsSync) return { code: "AncestorSuspended", stack: name };
-  if (lookup.running(child.name)?.state.awaitsSync === true) return { code: "RemovalUnapproved" };
+  const { holds, state } = lookup.running(name) ?? {};
+  if (holds === undefined || state?.current === undefined)
+    return { code: "AncestorStarting", stack: name };
+  if (!holds.allowsWrites && !holds.has("approval"))
+    return { code: "AncestorSuspended", stack: name };
+  if (lookup.running(child.name)?.holds.has("approval") === true)
+    return { code: "RemovalUnapproved" };
   // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
   const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");

@@ -51,9 +51,9 @@ export async function continueRemoval(
   { setup, stack, lookup }: FamilyStack,
   { plan, snapshot, ...pass }: RemovalPass,
 ): Promise<void> {
-  const { source, state } = stack;
+  const { holds, source } = stack;
   function mayWrite(): boolean {
-    return pass.mayWrite() && state.allowsWrites && source.isCurrent(plan.revision);
+    return pass.mayWrite() && holds.allowsWrites && source.isCurrent(plan.revision);
   }
   // A stack that is temporarily in observe mode keeps its orphans, but will prune them later. Do not
   // release them.

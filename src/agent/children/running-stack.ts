@@ -15,8 +15,9 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 
 /** What a stack's last complete plan says about its orphans. */
 export interface LastPlan {
@@ -40,7 +41,7 @@ export function summarizePlan({ orphans, revision }: Plan, snapshot: Snapshot): 
 /** What a running parent and its running children see of each other. */
 export interface RunningStack {
   readonly setup: Pick<StackSetup, "background" | "config" | "ports" | "rules">;
-  readonly projectHold: { check(): object | undefined };
+  readonly holds: StackHolds;
   readonly source: SourceTracker;
   readonly errors: Pick<StackErrors, "has" | "get">;
   readonly queue: Pick<WorkQueue, "requestPass">;

@@ -1,12 +1,12 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { UpgradeHoldDeps } from "../source/upgrade-hold.ts";
+import type { FamilyLink } from "../target/holds/context.ts";
 import type { ParentRecord } from "./parent-record.ts";
 
 /** What a stack's upgrade hold reads from the records of its ancestors. */
 export function createUpgradeLink(
   { name, parent }: StackConfig,
   recordOf: (name: string) => ParentRecord,
-): Pick<UpgradeHoldDeps, "compareDeclarations" | "isHeldByParent"> {
+): Pick<FamilyLink, "compareDeclarations" | "isHeldByParent"> {
   const { lineage = [] } = parent ?? {};
   return {
     compareDeclarations() {

@@ -10,7 +10,7 @@ import { textAt } from "../../core/model/object/json.ts";
 import { readRecordedChild } from "../../core/state/records/child-record.ts";
 import { parseRollouts } from "../../core/state/records/rollout-history.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { ChildRelease } from "../source/released-children.ts";
+import type { ChildRelease } from "../target/holds/released-children.ts";
 import type { Family } from "./affected-children.ts";
 import type { WindowOverrides } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -24,21 +24,21 @@ import type { RunningStack } from "./running-stack.ts";
  */
 export async function updateWindowOverrides(
   parent: string,
-  { source }: RunningStack,
+  { holds, source }: RunningStack,
   family: Family,
   isAhead: boolean,
 ): Promise<WindowOverrides | undefined> {
-  const { releasedChildren } = source.pins;
+  const { releasedChildren } = holds.window;
   if (isAhead || source.target.kind === "tip") await releasedChildren.store(new Map());
   const trailers = isAhead ? undefined : readTrailers(parent, source, family);
   if (trailers === undefined) return undefined;
-  const { active, held, tipRevision: tip } = source;
+  const { active, tipRevision: tip } = source;
   const { named, ahead, begunOverride } = trailers;
   const releases = new Map(await releasedChildren.read());
   const released = new Map<string, ChildRelease | undefined>();
   for (const name of new Set([...releases.keys(), ...named, ...ahead])) {
     // A release neither adds a child nor removes one.
-    const own = findChild(held.declarations ?? active?.declarations, name);
+    const own = findChild(holds.declarations.hold?.declarations ?? active?.declarations, name);
     if (own === undefined) continue;
     const release = nextRelease(own, releases.get(name), tip, named.includes(name));
     if (release !== undefined) releases.set(name, release);
@@ -73,7 +73,7 @@ interface Trailers extends Pick<WindowOverrides, "begunOverride"> {
 
 function readTrailers(
   parent: string,
-  { pins, target, tipRevision }: RunningStack["source"],
+  { target, tipRevision, unchanged }: RunningStack["source"],
   family: Family,
 ): Trailers | undefined {
   if (target.kind !== "pinned" || target.cause !== "window") return undefined;
@@ -82,7 +82,7 @@ function readTrailers(
   const parentRollouts = parseRollouts(historyOf(parent, family));
   const ancestors = [...(family.tree().byName.get(parent)?.parent?.lineage ?? []), parent];
   // A later commit has ended an earlier trailer for the parent as a whole, but not for each child.
-  const earlier = (mayOverride ? pins.unchanged.held : []).flatMap((each) => {
+  const earlier = (mayOverride ? unchanged.held : []).flatMap((each) => {
     const isForAll = ancestors.some((name) => overrides(each.message, name));
     return findChildrenToward(parent, family, (name) =>
       isForAll ? target.pin.window?.stacks.has(name) === true : overrides(each.message, name),

@@ -18,8 +18,8 @@ import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { OtherStacks } from "../stacks/other-stacks.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { chooseLister, isAccountedFor, type StackInGit, searchScopeOf } from "./lister.ts";
 import { CandidateWatches, type CreatedCandidate, isWatchedWhole, WATCHES_MAX } from "./watches.ts";
 

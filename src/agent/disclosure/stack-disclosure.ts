@@ -14,8 +14,8 @@ import type { Plan } from "../../core/plan/model/plan.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InputOptions } from "../source/inputs.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { EditKeeper } from "./edit-keeper.ts";
 
 interface Deps {

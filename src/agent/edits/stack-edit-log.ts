@@ -23,8 +23,8 @@ import { driftIdentity } from "../../core/state/status/drift-entries.ts";
 import type { DriftStatus } from "../../core/state/status/status-document.ts";
 import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { toCandidates, withoutPrivateValues } from "./candidates.ts";
 import { EditLogWriter, readEditLog } from "./log-text.ts";
 

@@ -24,18 +24,19 @@ import {
   type UnresolvedFailure,
   updateFailure,
 } from "../../core/state/records/stored-failure.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { isUndoneCleared, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { LinkedRollbacks } from "./linked-rollbacks.ts";
 import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-publisher.ts";
 
 interface Deps extends RevertDeps {
   readonly source: SourceTracker;
+  readonly holds: StackHolds;
   readonly registry: StackRegistry;
   readonly state: InheritingStateStore;
   readonly rollouts: {
@@ -130,7 +131,7 @@ export class FailureResponder {
     const { queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     this.#actsAtMs = undefined;
-    this.#linked.update(status, parseRollback(state.current?.content.rollback)?.follows);
+    this.#linked.update(status, state.current?.content.rollback?.follows);
     if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback();
     await this.#updateFailureAndRollback(snapshot, status);
     await this.#revertPublisher?.update();
@@ -194,8 +195,8 @@ export class FailureResponder {
   async #endFollowingRollback(): Promise<void> {
     const { queue, state } = this.#deps;
     const isWritten = await state.write(({ failure, rollback }) =>
-      parseRollback(rollback)?.follows !== undefined
-        ? { rollback: "", failure: updateFailure(failure, NO_FAILURE) }
+      rollback?.follows !== undefined
+        ? { rollback: undefined, failure: updateFailure(failure, NO_FAILURE) }
         : {},
     );
     if (isWritten) queue.requestPass();
@@ -218,7 +219,7 @@ export class FailureResponder {
       this.#findFailedRollout(snapshot) ?? this.#findTimedOutUpgrade(snapshot, status) ?? blamed;
     if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
-      const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
+      const isRolledBack = snapshot.isRollback === true || newest.rollback;
       // During a rollback, this obstacle is stored in advance. The status shows it only after the
       // rollback has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
@@ -229,7 +230,7 @@ export class FailureResponder {
       return {
         failure: updateFailure(newest.failure, response.stored),
         rollouts: rollouts.historyToStore(newest),
-        ...(response.rollback && { rollback: JSON.stringify(response.rollback) }),
+        ...(response.rollback && { rollback: response.rollback }),
       };
     });
     if (isWritten) queue.requestPass();
@@ -246,7 +247,7 @@ export class FailureResponder {
       status.revision === source.tip &&
       isRollback !== true &&
       status.window === undefined &&
-      parseRollback(state.current?.content.rollback) === undefined
+      state.current?.content.rollback === undefined
     );
   }
 
@@ -294,11 +295,11 @@ export class FailureResponder {
   }
 
   #findRollbackObstacle(status: StackStatus): string | undefined {
-    const { setup, state } = this.#deps;
+    const { holds, setup } = this.#deps;
     const { onFailure, mode } = setup.config;
     if (onFailure?.rollback !== true) return "onFailure.rollback is off";
-    if (state.suspension !== undefined) return "the stack is suspended";
-    if (state.awaitsSync) return "the stack is synced manually";
+    if (holds.suspension !== undefined) return "the stack is suspended";
+    if (holds.has("approval")) return "the stack is synced manually";
     if (mode === "observe" || mode === "off") return `the stack's mode is ${mode}`;
     return status.hotfixes?.some(({ inGit }) => !inGit) ? "a hot-fix is active" : undefined;
   }
@@ -306,8 +307,8 @@ export class FailureResponder {
   /** Requeues the stacks that read this stack's stored failure. */
   #requeueReadersOfFailure(): void {
     const { registry, setup, state } = this.#deps;
-    const { failure = "", rollback = "" } = state.current?.content ?? {};
-    const text = failure === "" ? "" : failure + rollback;
+    const { failure = "", rollback } = state.current?.content ?? {};
+    const text = failure === "" ? "" : failure + JSON.stringify(rollback);
     if (text === this.#lastFailureText) return;
     this.#lastFailureText = text;
     const readers = setup.config.parent

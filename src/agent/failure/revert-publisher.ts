@@ -17,7 +17,6 @@ import {
   type UnresolvedFailure,
   updateFailure,
 } from "../../core/state/records/stored-failure.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { recordedCommit } from "../../core/state/status/named-commit.ts";
 import { isUndoneCleared } from "../../core/state/status/rollout-record.ts";
 import {
@@ -210,7 +209,7 @@ export class RevertPublisher {
       const content = stack?.state.current?.content;
       const { failure } = parseFailure(content?.failure);
       if (stack === undefined || failure === undefined) return [];
-      const rolledBackTo = (parseRollback(content?.rollback) ?? stack.status.rollback)?.to;
+      const rolledBackTo = (content?.rollback ?? stack.status.rollback)?.to;
       const obstacle = findRevertObstacle(stack.setup, failure);
       return [{ ...failure, stack: name, rolledBackTo, obstacle }];
     });

@@ -4,7 +4,7 @@ import { isJsonEqual, objectAt, textAt } from "../../core/model/object/json.ts";
 import { isStoredAs } from "../../core/plan/desired/live-match.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { decodeRelease, listRecords, recordLocationOf } from "../source/release/helm-storage.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { readChart } from "./release.ts";
 
 /**

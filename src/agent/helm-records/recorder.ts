@@ -29,8 +29,9 @@ import {
   recordLocationOf,
   recordNameOf,
 } from "../source/release/helm-storage.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { type AdoptionDeps, adoptRevivedObjects } from "./adoption.ts";
 import { hasObjects, selectReleaseObjects } from "./content.ts";
 import {
@@ -61,7 +62,8 @@ const RELEASES_MAX = 5;
 
 interface Deps extends AdoptionDeps {
   readonly source: SourceTracker;
-  readonly state: Pick<StateStore, "allowsWrites" | "current" | "rollouts" | "write">;
+  readonly holds: StackHolds;
+  readonly state: Pick<StateStore, "current" | "rollouts" | "write">;
   /** Newest first, and already judged for this pass. */
   readonly rollouts: { readonly records: readonly RolloutRecord[] };
   readonly queue: Pick<WorkQueue, "requestPass">;
@@ -133,9 +135,9 @@ export class HelmRecorder {
    * @throws {ClusterError} if the records of a pruned release may still have to be deleted.
    */
   async onPass(pass: Pass): Promise<void> {
-    const { setup, source, state } = this.#deps;
+    const { holds, setup, source } = this.#deps;
     function mayWrite(): boolean {
-      return state.allowsWrites && source.isCurrent(pass.plan.revision);
+      return holds.allowsWrites && source.isCurrent(pass.plan.revision);
     }
     if (["observe", "off"].includes(pass.snapshot.rules.mode) || !mayWrite()) return;
     // Whatever deleted an object may have deleted the records too, which no watch shows.

@@ -13,7 +13,7 @@ import {
   type RecordOrigin,
   type ReleaseSecret,
 } from "../source/release/helm-storage.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import {
   type ChartHook,
   findHooks,

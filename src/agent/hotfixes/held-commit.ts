@@ -2,7 +2,7 @@ import { findRenderedField } from "../../core/drift/adopt/built/render-compariso
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 
 export type HeldSource = Pick<
   SourceTracker,

@@ -2,15 +2,13 @@ import { declaresChildren } from "../../core/children/settings/names.ts";
 import { uidOf } from "../../core/model/object/live-object.ts";
 import { trimActions } from "../../core/report/history/approvals.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { STATE_VERSION, stateVersionOf } from "../../core/state/migration/state.ts";
-import { parseUpgrade } from "../../core/state/migration/upgrade-record.ts";
 import {
   activeSuspension,
   endsBefore,
   type Suspension,
-  withRevision,
-} from "../../core/state/objects/state-config-map.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+} from "../../core/state/holds/suspension.ts";
+import { STATE_VERSION, stateVersionOf } from "../../core/state/migration/state.ts";
+import { withRevision } from "../../core/state/objects/state-config-map.ts";
 import { readStatus, saysInSync } from "../../core/state/records/stored-status.ts";
 import { readTreeHistory } from "../../core/state/rollback/tree-history.ts";
 import { describeAction, parseActions, type StackAction } from "../../core/state/status/actions.ts";
@@ -92,7 +90,7 @@ export async function confirmPrune(stack: Reconciler, revision: string): Promise
   const storedStatus = readStatus(status);
   const confirmableCommits = [
     stack.source.tip,
-    parseRollback(rollback)?.to,
+    rollback?.to,
     (storedStatus?.rollback ?? storedStatus?.window) && storedStatus?.revision,
   ];
   const confirmedPrune =
@@ -108,7 +106,7 @@ async function findUnchangedSince(stack: Reconciler, prefix: string): Promise<st
   const { config } = stack.setup;
   if (config.parent === undefined || declaresChildren(config)) return undefined;
   await stack.source.activate();
-  return stack.source.pins.unchanged.findCommit(prefix);
+  return stack.source.unchanged.findCommit(prefix);
 }
 
 /**
@@ -121,8 +119,7 @@ export async function releaseUpgradeHold({ state }: Reconciler): Promise<void> {
   if (live === undefined || stateVersionOf(live) < STATE_VERSION) return;
   await state.request(({ status, upgrade }) => {
     if (upgrade === undefined || saysInSync(status)) return {};
-    const { syncs = 0, ...record } = parseUpgrade(upgrade);
-    return { upgrade: JSON.stringify({ ...record, syncs: syncs + 1 }) };
+    return { upgrade: { ...upgrade, syncs: (upgrade.syncs ?? 0) + 1 } };
   });
 }
 
@@ -146,9 +143,9 @@ export async function requestSync(
     prune,
   }: { readonly contents?: readonly string[]; readonly prune?: boolean | undefined } = {},
 ): Promise<Approval> {
-  const { source, state } = stack;
+  const { holds, source, state } = stack;
   await state.read();
-  if (!state.needsApproval) return {};
+  if (!holds.approval.isNeeded) return {};
   if (plannedTip === undefined) await source.fetch();
   const obstacle = await findApprovalObstacle(stack);
   if (obstacle !== undefined) return { refusal: `nothing was approved, because ${obstacle}` };
@@ -164,6 +161,7 @@ export async function requestSync(
 /** An approval that outlasted a suspension or a rollback would turn `resume` into a deploy. */
 async function findApprovalObstacle({
   errors,
+  holds,
   source,
   state,
 }: Reconciler): Promise<string | undefined> {
@@ -171,10 +169,10 @@ async function findApprovalObstacle({
     const cause = errors.list()[0]?.message ?? "the repository did not answer in time";
     return `the newest commit cannot be fetched: ${cause}`;
   }
-  if (state.suspension !== undefined) return "the stack is suspended; resume it first";
+  if (holds.suspension !== undefined) return "the stack is suspended; resume it first";
   const { content } = await state.read();
   const isRolledBack =
-    parseRollback(content.rollback) !== undefined ||
+    content.rollback !== undefined ||
     readStatus(content.status)?.rollback?.inheritedFrom !== undefined;
   return isRolledBack ? "the stack is rolled back; resume it first" : undefined;
 }

@@ -18,7 +18,6 @@ import {
 } from "../../core/plan/prune/limit.ts";
 import type { StackDifferences } from "../../core/report/documents/difference.ts";
 import { describeDifferences } from "../../core/report/messages/differences.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { ErrorStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { fetcherOf } from "../children/prune-totals.ts";
@@ -52,7 +51,7 @@ export async function readTipContent(stack: Reconciler): Promise<string | undefi
   const { source } = stack;
   await source.fetch();
   await stack.restore();
-  source.pins.beginPass(true);
+  source.holds.beginPass(true);
   await source.activate();
   return source.contentKey;
 }
@@ -97,19 +96,19 @@ export function withStoredRollback(plan: StackStatus, { state }: Reconciler): St
   if (content === undefined) return plan;
   const reported = readStatus(content.status)?.rollback;
   const inherited = reported?.inheritedFrom === undefined ? undefined : reported;
-  const rollback = parseRollback(content.rollback) ?? inherited;
+  const rollback = content.rollback ?? inherited;
   return rollback === undefined ? plan : { ...plan, rolledBackTo: rollback.to };
 }
 
 /** The message that decides on a closed window: the active commit's, or an unused override since which a child is unchanged. */
 export async function findWindowMessage({ setup, source }: Reconciler): Promise<string> {
-  const { active, loader, pins } = source;
+  const { active, loader } = source;
   const { parent, windows = [] } = setup.config;
   if (!active || !parent || windows.length === 0 || declaresChildren(setup.config)) {
     return active?.message ?? "";
   }
   const content = loader.digestContent(active.desired);
-  return ((await pins.unchanged.findWindowOverride(active.desired.revision, content)) ?? active)
+  return ((await source.unchanged.findWindowOverride(active.desired.revision, content)) ?? active)
     .message;
 }
 

@@ -50,9 +50,12 @@ export async function restartWorkload(
 }
 
 /** Why Lockstep must not write the object at all. */
-async function findBan({ setup, state }: Reconciler, key: string): Promise<string | undefined> {
+async function findBan(
+  { holds, setup, state }: Reconciler,
+  key: string,
+): Promise<string | undefined> {
   const status = await state.readStatus();
-  if (state.suspension !== undefined) return "the stack is suspended; resume it first";
+  if (holds.suspension !== undefined) return "the stack is suspended; resume it first";
   const object = status?.objects.find(({ id }) => id === key);
   if (object?.skip !== undefined) return `it has the label ${object.skip.label}`;
   const mode = object === undefined ? setup.config.mode : (object.mode ?? "enforce");

@@ -1,7 +1,7 @@
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { activeSuspension } from "../../core/state/objects/state-config-map.ts";
-import { parseRollback, type StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import { type StoredRollback } from "../../core/state/holds/stored-rollback.ts";
+import { activeSuspension } from "../../core/state/holds/suspension.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { resolveTree } from "../children/tree-walk.ts";
@@ -90,9 +90,7 @@ async function planStack(
 
 /** The stack's stored rollback, unless it is a descendant's that ends with the root's. */
 function findLastingRollback(stack: Reconciler, root: Reconciler): StoredRollback | undefined {
-  const [own, ofRoot] = [stack, root].map(({ state }) =>
-    parseRollback(state.current?.content.rollback),
-  );
+  const [own, ofRoot] = [stack, root].map(({ state }) => state.current?.content.rollback);
   const endsWithRoot = own?.inheritedFrom !== undefined && own.since === ofRoot?.since;
   return stack !== root && endsWithRoot ? undefined : own;
 }
@@ -108,7 +106,7 @@ async function mayEndRollback(
 ): Promise<boolean> {
   if (seen?.isHeld === true || source.tip === "" || reviewedTip === "") return true;
   const inputs = await source.inputs.idOf(source.inputs.current);
-  const change = await source.pins.comparer.compare(
+  const change = await source.comparer.compare(
     { commit: reviewedTip, inputs: seen?.baseline?.inputs ?? inputs },
     { commit: source.tip, inputs },
     { ignoresSuffix: true, awaitedFix },

@@ -25,6 +25,7 @@ export async function retryHooks(stack: Reconciler): Promise<ActionOutcome> {
 
 async function requestRetry({
   setup: { config, ports, userPortsFor },
+  holds,
   state,
 }: Reconciler): Promise<ActionOutcome> {
   const status = await state.readStatus();
@@ -35,7 +36,7 @@ async function requestRetry({
   if (failed.length === 0) {
     return { outcome: "refused", message: `${config.name} has no failed hook` };
   }
-  if (state.suspension !== undefined) {
+  if (holds.suspension !== undefined) {
     return { outcome: "refused", message: "the stack is suspended; resume it first" };
   }
   const path = `/metadata/annotations/${escapePathComponent(RETRY_HOOKS_ANNOTATION)}`;

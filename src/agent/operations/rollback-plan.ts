@@ -1,7 +1,7 @@
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import type { LastingHold } from "../../core/report/diff/lasting-holds.ts";
-import type { StoredRollback } from "../../core/state/records/stored-rollback.ts";
+import type { StoredRollback } from "../../core/state/holds/stored-rollback.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { resolveTree } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
@@ -23,7 +23,7 @@ export async function planRollback(
   stack: Reconciler,
   rollback: StoredRollback,
 ): Promise<RollbackPlan> {
-  stack.source.pins.setPreviewRollback(rollback);
+  stack.holds.rollback.previewed = rollback;
   const plan = await previewStack(stack, { hasDiffs: true });
   if (plan.revision !== rollback.to || plan.rollback === undefined) {
     const cause = plan.refusals[0]?.message ?? plan.problems[0]?.what;

@@ -5,9 +5,9 @@ import {
   listUnreadyIfApplied,
 } from "../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { type StoredRollback } from "../../core/state/holds/stored-rollback.ts";
 import { readStoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { parseRollback, type StoredRollback } from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import {
   chooseRollback,
@@ -40,7 +40,7 @@ export async function requestRollback(
   state.invalidate();
   await state.request((newest) => {
     const records = readTreeHistory(newest);
-    const choice = chooseRollback({ ...request, records, current: parseRollback(newest.rollback) });
+    const choice = chooseRollback({ ...request, records, current: newest.rollback });
     if (choice.kind !== "chosen" || JSON.stringify(choice.rollback) !== text) {
       const message = `stack ${request.stack}: nothing was changed, because another rollout has just begun; run the command again`;
       throw new ClusterError("conflict", message);
@@ -51,7 +51,7 @@ export async function requestRollback(
 
 /** @throws {ClusterError} */
 export async function endRollback({ state }: Reconciler): Promise<void> {
-  await state.request(() => ({ rollback: "" }));
+  await state.request(() => ({ rollback: undefined }));
 }
 
 /** Ends the rollbacks that children have kept since Git ended their parent's. @throws {ClusterError} */
@@ -116,7 +116,7 @@ export async function checkRollback(
 ): Promise<RollbackProgress & { readonly isAcknowledged: boolean }> {
   stack.state.invalidate();
   const status = (await readStatusWithLiveness(stack)) ?? lastStatus;
-  const stored = parseRollback(stack.state.current?.content.rollback);
+  const stored = stack.state.current?.content.rollback;
   const isAcknowledged =
     isSameRequest(status.rollback, rollback) &&
     status.rollback?.allowsDowngrade === stored?.allowsDowngrade;

@@ -4,8 +4,9 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { inheritSuspension, withSuspension } from "../../core/report/status/suspension.ts";
+import { activeSuspension } from "../../core/state/holds/suspension.ts";
 import { isAgentExpected } from "../../core/state/objects/agent-liveness.ts";
-import { activeSuspension, readStoredState } from "../../core/state/objects/state-config-map.ts";
+import { readStoredState } from "../../core/state/objects/state-config-map.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { listAwaitedStacks } from "../../core/state/verdict/triage.ts";
@@ -22,9 +23,9 @@ import { readStoredStatus, withBegunRollout } from "../state/stored-status.ts";
 export async function readStatusWithLiveness(stack: Reconciler): Promise<StackStatus | undefined> {
   const status = await stack.state.readStatus();
   if (status === undefined) return undefined;
-  const { setup, state } = stack;
+  const { holds, setup, state } = stack;
   const { content } = await state.read();
-  const current = withSuspension(withBegunRollout(status, content), state.suspension);
+  const current = withSuspension(withBegunRollout(status, content), holds.suspension);
   return new Liveness(setup).addTo(current, setup.config, state.current?.live);
 }
 
@@ -49,17 +50,17 @@ interface ListedChild {
  * @param children Each child must come after its parent.
  */
 export async function readChildStatuses(
-  { setup, state }: Reconciler,
+  { holds, setup, state }: Reconciler,
   children: readonly ListedChild[],
 ): Promise<readonly StackStatus[]> {
   const liveness = new Liveness(setup);
   const nowMs = setup.ports.clock.now();
   const ownSuspension = activeSuspension(state.current?.content, nowMs);
   const topName = setup.config.name;
-  // Without `ownSuspension`, `state.suspension` is one that this stack inherits, if any.
+  // Without `ownSuspension`, `holds.suspension` is one that this stack inherits, if any.
   const topSuspension = ownSuspension
     ? inheritSuspension(ownSuspension, topName)
-    : state.suspension;
+    : holds.suspension;
   const suspensionForDescendants = new Map([[topName, topSuspension]]);
   const statuses: StackStatus[] = [];
   for (const { config, live } of children) {

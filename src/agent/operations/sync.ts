@@ -251,7 +251,7 @@ export async function isSyncFinished(
     !isTipRejected(status) &&
     (status.rollback ?? status.window) === undefined;
   const isReleasePending =
-    stack.state.syncsSinceUpgrade > 0 &&
+    stack.holds.upgrade.syncCount > 0 &&
     !(status.suspended ?? status.rollback) &&
     isHeldByUpgrade(status);
   return (

@@ -17,7 +17,7 @@ import type { Reconciler } from "../reconcile/reconciler.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { pause } from "../runtime/timers.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import { findClosedWindow } from "../source/window-hold.ts";
+import { findClosedWindow } from "../target/holds/window.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
 import { FamilyPreview, type FamilyResult } from "./planning/family-preview.ts";
 import type { PreviewedStack } from "./planning/planner.ts";

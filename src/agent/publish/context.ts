@@ -4,8 +4,8 @@ import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StateStore } from "../state/store.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 
 /**
  * The parts of a stack that its publishers use. Publishers deliver in the background, so passes

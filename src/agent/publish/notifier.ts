@@ -10,8 +10,8 @@ import {
   selectsStack,
 } from "../../core/report/documents/notification.ts";
 import type { ChildRollout } from "../../core/report/history/children.ts";
+import { activeSuspension } from "../../core/state/holds/suspension.ts";
 import {
-  activeSuspension,
   type StateConfigMap,
   type StoredState,
 } from "../../core/state/objects/state-config-map.ts";
@@ -20,9 +20,9 @@ import { findChange, findRecordedChange } from "../../core/state/status/named-co
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { DriftStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { Timer } from "../runtime/timers.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { StateStore } from "../state/store.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { PublisherContext } from "./context.ts";
 import { Outbox } from "./outbox.ts";
 

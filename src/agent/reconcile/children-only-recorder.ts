@@ -15,8 +15,9 @@ import { findOwnRollout, indexOfRollout } from "../../core/state/rollback/tree-h
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ParentRecord } from "../children/parent-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { RolloutRegistry } from "./child-rollouts.ts";
 
 type Records = readonly RolloutRecord[];
@@ -25,7 +26,8 @@ interface Deps {
   readonly setup: Pick<StackSetup, "config">;
   readonly registry: RolloutRegistry;
   readonly source: Pick<SourceTracker, "active">;
-  readonly state: Pick<InheritingStateStore, "awaitsSync" | "current" | "isWritable" | "write">;
+  readonly holds: StackHolds;
+  readonly state: Pick<InheritingStateStore, "current" | "isWritable" | "write">;
 }
 
 interface History {
@@ -52,7 +54,8 @@ export class ChildrenOnlyRecorder {
   async begin(starts: readonly RolloutStart[]): Promise<void> {
     const released = starts.find(({ isReleased }) => isReleased);
     const commit = released?.commit ?? this.#given.commit;
-    const isAhead = released !== undefined || this.#given.isAhead || this.#deps.state.awaitsSync;
+    const isAhead =
+      released !== undefined || this.#given.isAhead || this.#deps.holds.has("approval");
     const history = this.#history.history();
     const [newest] = history;
     if (!isAhead || !newest || newest.commit === commit || !this.#deps.state.isWritable) return;

@@ -17,8 +17,8 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { OwnedLists } from "../cache/owned-lists.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StackDependencies } from "../stacks/dependencies.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { readWithRolloutStatus } from "./planning/cluster-queries.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 

@@ -4,14 +4,15 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
 import { isTolerated, type ObjectPlan, type Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { NO_SYNC_REQUEST, parsePausedSync } from "../../core/state/records/sync-request.ts";
+import { NO_SYNC_REQUEST } from "../../core/state/holds/sync-request.ts";
 import { findConfirmation } from "../../core/state/status/actions.ts";
 import type { OrphanStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { Recorder } from "./recorder.ts";
 
@@ -28,14 +29,9 @@ interface Deps {
   readonly setup: StackSetup;
   readonly currentStatus: () => StackStatus;
   readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition">;
-  readonly state: Pick<
-    InheritingStateStore,
-    "awaitsSync" | "current" | "isApprovedBy" | "suspension" | "write"
-  >;
-  readonly source: Pick<
-    SourceTracker,
-    "contentKey" | "fetch" | "held" | "isNewest" | "pins" | "tip"
-  >;
+  readonly holds: StackHolds;
+  readonly state: Pick<InheritingStateStore, "current" | "write">;
+  readonly source: Pick<SourceTracker, "contentKey" | "fetch" | "isNewest" | "tip" | "unchanged">;
   readonly recorder: Pick<Recorder, "flush">;
 }
 
@@ -56,9 +52,9 @@ export class ManualSync {
 
   /** Whether a sync was requested for the stack's current commit, or for its or a descendant's content. */
   get isRunning(): boolean {
-    const { state } = this.#deps;
+    const { holds, state } = this.#deps;
     const content = state.current?.content;
-    if (state.isApprovedBy(content)) return true;
+    if (holds.approval.isGivenBy(content)) return true;
     const keys = new Set(content?.approvedContent);
     return (
       keys.size > 0 && this.#listMembers().some((each) => keys.has(each?.source.contentKey ?? ""))
@@ -77,7 +73,7 @@ export class ManualSync {
    */
   async onPassEnded({ planned, isSettled }: Progress): Promise<boolean> {
     const { currentStatus, recorder, registry, setup, state } = this.#deps;
-    await this.#deps.source.held.onPassEnded(isObserved(setup.config, currentStatus()));
+    await this.#deps.holds.declarations.onPassEnded(isObserved(setup.config, currentStatus()));
     this.#requeuePausedAncestors();
     if ((await this.#approveTakeOver(planned)) || (await this.#continueIfConfirmed())) return true;
     const commit = state.current?.content.requestedSync;
@@ -99,7 +95,7 @@ export class ManualSync {
     return state.write(({ requestedSync, requestedPrune, approvedContent }) => {
       if (requestedSync !== commit) return {};
       const request = { requestedSync, requestedPrune, approvedContent };
-      const pausedSync = stacks.length > 0 ? JSON.stringify({ request, stacks }) : undefined;
+      const pausedSync = stacks.length > 0 ? { request, stacks } : undefined;
       return { ...NO_SYNC_REQUEST, pausedSync };
     });
   }
@@ -109,7 +105,7 @@ export class ManualSync {
     return this.#listMembers()
       .filter((each) => each !== undefined)
       .filter(
-        ({ state, status }) => !state.awaitsSync && findConfirmation(status)?.kind === "prune",
+        ({ holds, status }) => !holds.has("approval") && findConfirmation(status)?.kind === "prune",
       )
       .map(({ setup }) => setup.config.name)
       .slice(0, APPROVED_STACKS_MAX);
@@ -117,10 +113,10 @@ export class ManualSync {
 
   /** Brings back a paused request once a prune lacks only the approval. It covers no more than it did before. */
   async #continueIfConfirmed(): Promise<boolean> {
-    const { registry, state } = this.#deps;
+    const { holds, registry, state } = this.#deps;
     const { pausedSync, requestedSync } = state.current?.content ?? {};
-    const paused = requestedSync === undefined ? parsePausedSync(pausedSync) : undefined;
-    if (paused === undefined || state.suspension !== undefined) return false;
+    const paused = requestedSync === undefined ? pausedSync : undefined;
+    if (paused === undefined || holds.suspension !== undefined) return false;
     const orphans = paused.stacks.flatMap((name) => registry.get(name)?.status.orphans ?? []);
     if (!orphans.some(lacksOnlyApproval)) return false;
     return state.write((newest) =>
@@ -130,8 +126,8 @@ export class ManualSync {
 
   /** A parent sees its child wait for approval both before and after the confirmation, so it would not notice. */
   #requeuePausedAncestors(): void {
-    const { currentStatus, registry, setup, state } = this.#deps;
-    if (!state.awaitsSync || !currentStatus().orphans.some(lacksOnlyApproval)) return;
+    const { currentStatus, holds, registry, setup } = this.#deps;
+    if (!holds.has("approval") || !currentStatus().orphans.some(lacksOnlyApproval)) return;
     for (const name of setup.config.parent?.lineage ?? []) {
       const ancestor = registry.get(name);
       if (ancestor?.state.current?.content.pausedSync !== undefined) ancestor.queue.requestPass();
@@ -140,10 +136,10 @@ export class ManualSync {
 
   /** A manual Application that Argo CD has synced only gets Lockstep's marks, which needs no approval. */
   async #approveTakeOver({ plan, snapshot }: Progress["planned"]): Promise<boolean> {
-    const { setup, source, state } = this.#deps;
-    if (!isApprovedAlone(setup.config) || !state.awaitsSync) return false;
-    if (state.suspension !== undefined || !source.isNewest(plan.revision)) return false;
-    if (!onlyAddsMarks(plan, snapshot) || source.held.changes.length > 0) return false;
+    const { holds, setup, source, state } = this.#deps;
+    if (!isApprovedAlone(setup.config) || !holds.has("approval")) return false;
+    if (holds.suspension !== undefined || !source.isNewest(plan.revision)) return false;
+    if (!onlyAddsMarks(plan, snapshot) || holds.declarations.hold?.changes.length) return false;
     const approvedContent = [source.contentKey ?? ""];
     return state.write(({ requestedSync }) =>
       requestedSync === undefined ? { requestedSync: plan.revision, approvedContent } : {},
@@ -180,11 +176,11 @@ export class ManualSync {
     const members = this.#listMembers();
     const isDecided = members.every((each) => each && each.source.target.state !== "pending");
     const keys = new Set(isCurrent || !isDecided ? known : []);
-    for (const { source, state } of members.filter((each) => each !== undefined)) {
+    for (const { holds, source } of members.filter((each) => each !== undefined)) {
       const key = source.contentKey;
       if (key === undefined) continue;
-      const isApproved = known.includes(key) || (isCurrent && !state.awaitsSync);
-      if (isApproved || (await source.pins.unchanged.findCommit(commit))) keys.add(key);
+      const isApproved = known.includes(key) || (isCurrent && !holds.has("approval"));
+      if (isApproved || (await source.unchanged.findCommit(commit))) keys.add(key);
     }
     return keys;
   }
@@ -205,10 +201,10 @@ export class ManualSync {
 
   /** Whether the request is for an earlier commit, and not for one that is still to be fetched. */
   async #isOutdated(commit: string): Promise<boolean> {
-    const { pins, tip } = this.#deps.source;
+    const { holds, source } = this.#deps;
     // Whether it covers the tip shows only once the rollback has ended.
-    if (pins.requestedRollback !== undefined) return false;
-    return (await pins.unchanged.readRecent(tip)).slice(1).some(({ id }) => id === commit);
+    if (holds.rollback.requested !== undefined) return false;
+    return (await source.unchanged.readRecent(source.tip)).slice(1).some(({ id }) => id === commit);
   }
 }
 

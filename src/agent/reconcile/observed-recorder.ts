@@ -35,8 +35,9 @@ import { serializeRollouts } from "../../core/state/records/rollout-history.ts";
 import { withObserved } from "../../core/state/rollback/tree-history.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import { type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";
 
@@ -47,7 +48,8 @@ const CANDIDATES_MAX = 5;
 
 interface Deps extends ObserverDeps {
   readonly source: Pick<SourceTracker, "changes" | "earlierManifests" | "loader">;
-  readonly state: Pick<InheritingStateStore, "current" | "suspension" | "write">;
+  readonly holds: StackHolds;
+  readonly state: Pick<InheritingStateStore, "current" | "write">;
 }
 
 interface OwnHistory {
@@ -316,7 +318,7 @@ export class ObservedRecorder {
   }
 
   get #rollbackFacts(): Omit<Parameters<typeof withWouldBeRollback>[0], "nowMs" | "records"> {
-    const { registry, setup, state } = this.#deps;
+    const { holds, registry, setup } = this.#deps;
     const { apply, dependsOn = [], name, onFailure, parent } = setup.config;
     const manual = apply.manual === true ? "the stack is synced manually" : undefined;
     return {
@@ -325,7 +327,7 @@ export class ObservedRecorder {
       dependencies: dependsOn.flatMap((each) => registry.get(each)?.rollouts.history ?? []),
       isRemediated: parent?.isRemediated === true,
       afterMs: onFailure?.after ?? DEFAULT_ON_FAILURE_AFTER_MS,
-      obstacle: state.suspension === undefined ? manual : "the stack is suspended",
+      obstacle: holds.suspension === undefined ? manual : "the stack is suspended",
     };
   }
 }

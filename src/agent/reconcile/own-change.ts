@@ -4,12 +4,12 @@ import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackTree } from "../../core/children/tree.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 
 interface Stack {
   readonly setup: Pick<StackSetup, "config" | "ports">;
   readonly source: Pick<SourceTracker, "changes" | "desired">;
-  readonly state: { readonly allowsWrites: boolean };
+  readonly holds: { readonly allowsWrites: boolean };
 }
 
 /**
@@ -17,7 +17,7 @@ interface Stack {
  * log if the change was held.
  */
 export function findLastOwnChange(
-  { setup: { config, ports }, source, state }: Stack,
+  { holds, setup: { config, ports }, source }: Stack,
   previous: StackStatus["lastOwnChange"],
   tree: Pick<StackTree, "children">,
 ): StackStatus["lastOwnChange"] {
@@ -30,5 +30,5 @@ export function findLastOwnChange(
   const text = JSON.stringify([commit, content, isComplete === false && rejected]);
   const digest = ports.digest(text).slice(-16);
   if (digest === previous?.digest) return previous;
-  return state.allowsWrites ? { commit: desired.revision, digest } : undefined;
+  return holds.allowsWrites ? { commit: desired.revision, digest } : undefined;
 }

@@ -2,7 +2,7 @@ import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { assess } from "../../core/state/verdict/assessment.ts";
 import type { Executor } from "../apply/executor.ts";
 import type { StackErrors } from "../runtime/errors.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 
 interface Parts {

@@ -98,14 +98,14 @@ export class RolloutReaders {
     planned: PlannedPass,
     secrets: { collectBeforeRevert(planned: PlannedPass): Promise<ReadonlySet<PlannedDrift>> },
   ): Promise<void> {
-    const { disclosure, edits, state } = this.#deps;
+    const { disclosure, edits, holds } = this.#deps;
     const { active } = planned.plan;
     const drifts = active
       .filter(({ step, hookPause }) => step !== undefined && hookPause !== "drifted")
       .flatMap((each) =>
         each.drifts.some(({ action }) => action === "reverted") ? each.drifts : [],
       );
-    const willRevert = state.allowsReverts && drifts.length > 0;
+    const willRevert = holds.allowsReverts && drifts.length > 0;
     const unchecked = willRevert ? await secrets.collectBeforeRevert(planned) : undefined;
     // A value that cannot be checked for secrets yet is withheld, so it must go into the Secret of edits.
     const found = active

@@ -22,14 +22,13 @@ import { SlowRequests } from "../runtime/slow-requests.ts";
 import { Watchdog } from "../runtime/watchdog.ts";
 import { WorkQueue } from "../runtime/work-queue.ts";
 import { checkOut, readManifests } from "../source/checkout.ts";
-import { SourceTracker } from "../source/tracker.ts";
-import { watchForClosing } from "../source/window-hold.ts";
 import { StackDependencies } from "../stacks/dependencies.ts";
 import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
-import { ProjectHold } from "../stacks/project-hold.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import { SourceTracker } from "../target/tracker.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
 import type { Overrides, PassOptions, PassOutcome, PassResult, PassRun } from "./pass.ts";
@@ -64,7 +63,7 @@ export class Reconciler {
   readonly errors: StackErrors;
   readonly watchdog: Watchdog;
   readonly requests: SlowRequests;
-  readonly projectHold: ProjectHold;
+  readonly holds: StackHolds;
   readonly state: InheritingStateStore;
   readonly source: SourceTracker;
   readonly cache: ClusterCache;
@@ -98,35 +97,35 @@ export class Reconciler {
     this.errors = new StackErrors(setup);
     this.watchdog = new Watchdog(setup.ports.clock);
     this.requests = new SlowRequests(setup, queue, this.watchdog);
-    this.projectHold = new ProjectHold(setup, registry.children.projects);
     this.state = new InheritingStateStore(setup, registry, {
       onVanished: () => this.relist(),
       onRefusal: (refusal) => this.#status.showStateRefusal(refusal),
-      isProvisional: () => this.projectHold.isProvisional,
+      isProvisional: () => this.holds.project.isProvisional,
     });
     this.source = new SourceTracker(setup, {
       requests: this.requests,
       state: this.state,
       errors: this.errors,
       queue,
-      calendar: registry.calendar,
+      registry,
       secrets: registry.secrets.sharedWith(setup),
       checkOut: overrides.checkOut ?? checkOut,
       readManifests: overrides.readManifests ?? readManifests,
       ...registry.linkOf(setup, this),
     });
+    this.holds = this.source.holds;
     this.cache = new ClusterCache(setup, this.state, queue, this.watchdog);
     this.otherStacks = new OtherStacks(setup, registry, async (other) =>
       planReadOnly(other, ({ status }) => status),
     );
-    const { cache, errors, otherStacks, projectHold, requests, source, state } = this;
+    const { cache, errors, holds, otherStacks, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
     const disclosure = (this.disclosure = new StackDisclosure(this));
     const edits = (this.edits = new StackEditLog(this));
     const base = { setup, registry, queue, requests, errors, currentStatus, disclosure, edits };
     const announcer = new Announcer(setup, this);
     const created = (this.created = new CreatedObjects({ ...base, otherStacks, source }));
-    const deps = { ...base, announcer, cache, created, otherStacks, projectHold, source, state };
+    const deps = { ...base, announcer, cache, created, holds, otherStacks, source, state };
     this.#dependencies = new StackDependencies(deps);
     this.#healthChecks = new HealthChecks({ ...deps, dependencies: this.#dependencies });
     this.hotfixes = new HotfixTracker(deps);
@@ -134,7 +133,7 @@ export class Reconciler {
       ...deps,
       hotfixes: this.hotfixes,
       family: registry.children.createFamilyMember(setup, this),
-      otherAgent: new OtherAgent(setup, queue, registry),
+      otherAgent: new OtherAgent(deps),
       dependencies: this.#dependencies,
       newestRollout: () => this.rollouts.records[0],
       createPlanner: () => overrides.planner ?? new Planner(),
@@ -318,7 +317,7 @@ export class Reconciler {
 
   /** A restored "in sync" stays stored until a change is known, so that a restart alone writes nothing. */
   get #isRestoredStatusWrong(): boolean {
-    const { loader, pins, tip } = this.source;
+    const { holds, loader, tip } = this.source;
     if (this.#restoredInSyncAt === undefined) return false;
     if (this.errors.has("source")) return true;
     // A child starts at its parent's tip, which need not change it.
@@ -327,7 +326,7 @@ export class Reconciler {
     // A rollout records its commit before its first write, and its status only afterwards.
     const { revision = this.#restoredInSyncAt } = this.state.current?.content ?? {};
     const hasBegunRollout = revision !== this.#restoredInSyncAt;
-    return hasNewCommit || hasBegunRollout || pins.requestedRollback !== undefined;
+    return hasNewCommit || hasBegunRollout || holds.rollback.requested !== undefined;
   }
 
   /** Stops reporting "in sync" if a child is out of sync. @returns whether the status changed. */
@@ -401,14 +400,14 @@ export class Reconciler {
   }
 
   async #pass({ isPreview = false, isSinglePass = false }: PassOptions): Promise<PassResult> {
-    const { source, state } = this;
+    const { holds, source, state } = this;
     const stacks = this.setup.stacks.current;
     await this.#readState(isPreview);
     const mayWrite = !isPreview && state.isWritable;
-    const haveWindowsClosed = watchForClosing(this.setup, this.#registry.calendar);
+    const haveWindowsClosed = holds.window.watchForClosing();
     const run = { isPreview, isSinglePass, mayWrite, stacks, haveWindowsClosed };
 
-    source.pins.beginPass(isPreview);
+    holds.beginPass(isPreview);
     const planned = await this.#activateAndPlan(mayWrite, isSinglePass || isPreview);
     if (planned === undefined) return this.#passWithoutRevision(mayWrite);
     if (!planned.isComplete) return this.#passWithoutPlan(planned);
@@ -459,20 +458,20 @@ export class Reconciler {
     mayWrite: boolean,
     isSinglePass: boolean,
   ): Promise<(PlannedPass & { readonly isComplete: boolean }) | undefined> {
-    const { executor, planning, source, state } = this;
+    const { executor, holds, planning, source } = this;
     for (let attempt = 1; ; attempt += 1) {
       await source.activate();
       if (mayWrite && (await source.reviewRollback())) await source.activate();
       if (source.active === undefined) return undefined;
       const planned = await planning.plan(source.active, {
-        mayWrite: mayWrite && state.allowsReverts,
+        mayWrite: mayWrite && holds.allowsReverts,
         isSinglePass,
         slowWriteKeys: executor.slowKeys,
       });
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
-        !planning.otherAgent.followSwitch(planning.history, planned.snapshot) &&
+        !(holds.has("switch") && planning.history.forgetReleased(planned.snapshot)) &&
         !hasRollbackChanged(source.target) &&
         (await source.confirmRelease(planned.snapshot)) &&
         !(await planning.family.readEarlierConfirmations(planned.plan));
@@ -569,7 +568,7 @@ export class Reconciler {
     return { steps: [], drifts: [], needsRequeue: false, requeueAtMs: this.#nextRequeueAtMs() };
   }
 
-  /** The earliest of the plan's timer, the retries and the end of a suspension. */
+  /** The earliest of the plan's timer, the retries and the end of a hold. */
   #nextRequeueAtMs(planRequeueAtMs?: number, passStartMs?: number): number | undefined {
     const nowMs = this.setup.ports.clock.now();
     const retryAtMs = this.errors.list().length > 0 ? nowMs + RETRY_MS : undefined;
@@ -579,7 +578,6 @@ export class Reconciler {
       retryAtMs,
       ...[this.source, ...parts].map((each) => each.retryAtMs),
       ...this.readers.requeueTimesMs,
-      ...[Date.parse(this.state.suspension?.until ?? "")].filter((atMs) => atMs > nowMs),
       // A retry that became due during the pass has not been attempted yet.
       ...[...this.planning.retryTimesMs, this.rollouts.retryAtMs].filter(
         (atMs) => atMs > (passStartMs ?? nowMs),

@@ -21,8 +21,9 @@ import { recordEvents } from "../publish/events.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { StateChange, StateStore } from "../state/store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 import type { AppliedPass, RolloutReaders } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
@@ -43,7 +44,8 @@ const CONTESTED_MAX = 20;
 interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly queue: Pick<WorkQueue, "isIdle" | "requestPass">;
   readonly state: StateStore;
-  readonly source: Pick<SourceTracker, "changes" | "pins" | "verifiedRepository">;
+  readonly holds: StackHolds;
+  readonly source: Pick<SourceTracker, "changes" | "verifiedRepository">;
   readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
@@ -92,7 +94,7 @@ export class Recorder {
 
   /** Records one pass. @param pass `undefined` if there was no revision to enforce. */
   async record(pass: AppliedPass | undefined): Promise<void> {
-    const { cache, readers, requests, setup, state } = this.#deps;
+    const { cache, holds, readers, requests, setup, state } = this.#deps;
     const status = this.#deps.currentStatus();
     this.#recordMetrics(pass?.drift ?? []);
     if (pass !== undefined) readers.reports.publish();
@@ -105,15 +107,15 @@ export class Recorder {
       });
     }
     await this.#store(pass);
-    await this.#deps.source.pins.upgradeHold.onPass(status, pass);
+    await this.#deps.holds.upgrade.onPass(status, pass);
     const isRenamed = state.applySetIds.length > 1;
     if (
       isRenamed &&
       status.inSync &&
-      state.allowsWrites &&
+      holds.allowsWrites &&
       !cache.remainingMembers.mayHaveEarlierName()
     ) {
-      await state.deleteEarlierStates();
+      await state.deleteEarlierStates(() => holds.allowsWrites);
     }
   }
 

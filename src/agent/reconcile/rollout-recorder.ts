@@ -59,15 +59,15 @@ import {
   reparseRollouts,
   serializeRollouts,
 } from "../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { waitedSinceField } from "../../core/state/rollback/child-rollback.ts";
 import { withChildrenOnly } from "../../core/state/rollback/tree-history.ts";
 import { isGoodRollout, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import { listChildRollouts } from "./child-rollouts.ts";
 import { ChildrenOnlyRecorder } from "./children-only-recorder.ts";
 import { ObservedRecorder } from "./observed-recorder.ts";
@@ -80,17 +80,15 @@ type Records = readonly RolloutRecord[];
 
 interface Deps extends ObserverDeps {
   readonly source: SourceTracker;
+  readonly holds: StackHolds;
   readonly state: Pick<
     InheritingStateStore,
-    | "allowsWrites"
     | "ancestorHistories"
-    | "awaitsSync"
     | "current"
     | "expectRollouts"
     | "isWritable"
     | "refusedStack"
     | "rollouts"
-    | "suspension"
     | "write"
   >;
   readonly currentStatus: () => StackStatus;
@@ -181,7 +179,11 @@ export class RolloutRecorder {
     const { setup, source } = this.#deps;
     const history = { log: source.changes.log, records: this.records };
     const named = withChanges(status, history, declaresChildren(setup.config));
-    return withUndone(withSuspects(named, history), history.records, source.pins.requestedRollback);
+    return withUndone(
+      withSuspects(named, history),
+      history.records,
+      source.holds.rollback.requested,
+    );
   }
 
   restore(status: StackStatus | undefined): void {
@@ -261,13 +263,13 @@ export class RolloutRecorder {
    * @throws {ClusterError}
    */
   async recordForChildren(starts: readonly RolloutStart[]): Promise<void> {
-    const { source, state } = this.#deps;
+    const { holds, source, state } = this.#deps;
     await this.#childrenOnly.begin(starts);
     const childRollouts = starts.filter(({ isReleased }) => isReleased !== true);
     if (childRollouts.length === 0 && starts.length > 0) return;
     const { desired, target } = source;
     function mayWrite(): boolean {
-      return state.isWritable && state.allowsWrites && source.isCurrent(desired?.revision ?? "");
+      return state.isWritable && holds.allowsWrites && source.isCurrent(desired?.revision ?? "");
     }
     if (desired === undefined || !mayWrite()) return;
     const { records } = this;
@@ -299,9 +301,9 @@ export class RolloutRecorder {
    * @param status The stack's own status, without its children.
    */
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
-    const { queue, setup, source, state } = this.#deps;
+    const { holds, queue, setup, source, state } = this.#deps;
     await this.#childrenOnly.update(() => this.children);
-    const isPaused = (state.suspension ?? state.refusedStack ?? status.otherAgent) !== undefined;
+    const isPaused = (holds.suspension ?? state.refusedStack ?? status.otherAgent) !== undefined;
     const isCurrent = state.current !== undefined && source.isCurrent(status.revision);
     if (!this.#observed.hasWork(planned)) this.#observed.stop();
     // Another tool goes on releasing while Lockstep's own work is paused.
@@ -485,7 +487,7 @@ export class RolloutRecorder {
     // The digest of the declarations omits the content of Flux and Argo CD objects that may contain
     // secrets. If there are any, compare the revisions. The result may be `pending` or `unknown`.
     if (source.active?.declarations?.toolObjects?.some(mayContainSecret) !== true) return false;
-    const difference = await source.pins.comparer.compare(newest, origin);
+    const difference = await source.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);
   }
 
@@ -509,7 +511,7 @@ export class RolloutRecorder {
   #rollbackNeedsRecord(origin: RolloutOrigin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
-    const { span, to } = parseRollback(this.#deps.state.current?.content.rollback) ?? {};
+    const { span, to } = this.#deps.state.current?.content.rollback ?? {};
     const isRecorded = newest?.trigger === "rollback" && newest.number > (span?.from.number ?? 0);
     return to === origin.commit && !(isRecorded && isRolloutOf(newest, origin));
   }
@@ -545,7 +547,7 @@ export class RolloutRecorder {
       origin,
     );
     const { failure } = this.#deps.state.current?.content ?? {};
-    const resumed = await findResumedChange(records, origin, source.pins.comparer, failure);
+    const resumed = await findResumedChange(records, origin, source.comparer, failure);
     const details = {
       ...origin,
       ...change,

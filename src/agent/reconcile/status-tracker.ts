@@ -42,8 +42,9 @@ import type { StackErrors } from "../runtime/errors.ts";
 import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import { findLastOwnChange } from "./own-change.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
@@ -57,11 +58,8 @@ interface Deps {
   readonly disclosure: StackDisclosure;
   readonly edits: StackEditLog;
   readonly created: { readonly warnings: StackStatus["lints"] };
-  readonly projectHold: { readonly mayBeWidened: boolean };
-  readonly state: Pick<
-    InheritingStateStore,
-    "allowsWrites" | "current" | "suspension" | "awaitsSync" | "needsApproval"
-  >;
+  readonly holds: StackHolds;
+  readonly state: Pick<InheritingStateStore, "current">;
   readonly cleared: { readonly status: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "clear" | "list" | "listWarnings" | "set">;
@@ -121,7 +119,7 @@ export class StatusTracker {
 
   /** Whether the tip's errors may only be those of an AppProject that a relative is about to widen. */
   get #isRejectionEarly(): boolean {
-    return this.#deps.source.problems.length > 0 && this.#deps.projectHold.mayBeWidened;
+    return this.#deps.source.problems.length > 0 && this.#deps.holds.project.mayBeWidened;
   }
 
   get #problems(): StackStatus["problems"] {
@@ -221,9 +219,9 @@ export class StatusTracker {
   /** Clears `inSync` while there is no complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, approval, suspended, ...lastKnown } = this.#own;
-    const { rollouts, state } = this.#deps;
+    const { holds, rollouts, state } = this.#deps;
     const keepsSuspension =
-      suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
+      suspended !== undefined && (suspended.manual !== true || holds.has("approval"));
     const lastKnownWithPins = this.#withPins({
       ...lastKnown,
       ...(keepsSuspension && { suspended }),
@@ -234,7 +232,7 @@ export class StatusTracker {
       this.#own,
       state.current === undefined
         ? next
-        : withHotfixes(withSuspension(next, state.suspension), this.#deps.hotfixes.status),
+        : withHotfixes(withSuspension(next, holds.suspension), this.#deps.hotfixes.status),
     );
   }
 
@@ -365,7 +363,7 @@ export class StatusTracker {
 
   /** A failed list may hide orphans. Like known ones, they delay a promotion but not dependents. */
   #assessOwnRollout(status: StackStatus, mayHaveUnseenOrphans: boolean): StackVerdict["rollout"] {
-    if (this.#deps.source.pins.upgradeHold.holdsRollout(status)) return "incomplete";
+    if (this.#deps.holds.upgrade.holdsRollout(status)) return "incomplete";
     const { rollout } = assess(status);
     return rollout === "complete" && mayHaveUnseenOrphans ? "pruning" : rollout;
   }
@@ -397,8 +395,12 @@ export class StatusTracker {
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
     return (
-      source.isNewest(revision) && source.held.changes.length === 0 && !planning.hasSlowObjects
+      source.isNewest(revision) && this.#heldDeclarationCount === 0 && !planning.hasSlowObjects
     );
+  }
+
+  get #heldDeclarationCount(): number {
+    return this.#deps.holds.declarations.hold?.changes.length ?? 0;
   }
 
   /** Adds the other reasons to be out of sync: unmet health checks, hot-fixes, manual repairs. */
@@ -415,7 +417,7 @@ export class StatusTracker {
         ...withApproval(
           summarized,
           setup.config,
-          source.held.changes.length,
+          this.#heldDeclarationCount,
           () => source.contentKey ?? "",
         ),
         ...(healthChecks.unmet.length > 0 && { healthChecks: healthChecks.unmet }),
@@ -430,8 +432,8 @@ export class StatusTracker {
   }
 
   #withUndoneWarning(status: StackStatus, { isRollback }: Snapshot): StackStatus {
-    const { rollouts, state } = this.#deps;
-    const isDue = state.needsApproval && isRollback !== true && !status.inSync;
+    const { holds, rollouts } = this.#deps;
+    const isDue = holds.approval.isNeeded && isRollback !== true && !status.inSync;
     const what = isDue ? warnOfUndoneRollout(rollouts.records) : "";
     return what === ""
       ? status
@@ -485,11 +487,11 @@ export class StatusTracker {
    * preview, which shows what the sync would do.
    */
   #suspension(isPreview: boolean): StackStatus["suspended"] {
-    const { planning, setup, state } = this.#deps;
+    const { holds, planning, setup } = this.#deps;
     const isObserving = setup.config.mode === "observe" || planning.otherAgent.status !== undefined;
     const isShown = setup.config.apply.manual === true || !isObserving;
-    const awaitsManualSync = state.awaitsSync && isShown && !isPreview;
-    return state.suspension ?? (awaitsManualSync ? manualSuspension(setup.config) : undefined);
+    const awaitsManualSync = holds.has("approval") && isShown && !isPreview;
+    return holds.suspension ?? (awaitsManualSync ? manualSuspension(setup.config) : undefined);
   }
 
   #describeProgress(

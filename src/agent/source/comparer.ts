@@ -1,4 +1,5 @@
 import { LRUCache } from "lru-cache";
+import type { ChangedStacks } from "../../core/changes/content.ts";
 import {
   findChildrenWithChangedDeclaration,
   haveSameContent,
@@ -12,15 +13,13 @@ import {
   keepsUndoneChange,
 } from "../../core/release/response/awaited-fix.ts";
 import type { AwaitedFix } from "../../core/state/status/incident-status.ts";
-import type { ChangedStacks, CommitWithInputs } from "../../core/target/facts.ts";
+import type { CommitWithInputs } from "../../core/state/status/rollout-record.ts";
+import { COMPARISON_RETRY_MS } from "../../core/target/holds.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import type { RevisionLoader } from "./revision-loader.ts";
-
-/** How long to wait before a failed comparison is repeated. */
-export const COMPARISON_RETRY_MS = 30_000;
 
 /** How many results are cached. A rollback needs up to six, and a window four. */
 const RESULTS_MAX = 10;

@@ -27,7 +27,6 @@ import {
 import { type StoredState, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import { CHILD_LABELS } from "../../core/state/records/child-record.ts";
 import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { readOrUnreadable } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
@@ -217,7 +216,7 @@ export class InputHistory {
   #selectEntriesToKeep(entries: readonly Inputs[], unappliedId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
     const rollouts = parseRollouts(state?.rollouts);
-    const rollback = parseRollback(state?.rollback);
+    const rollback = state?.rollback;
     const ids = entries.map((each) => this.#idOf(each));
     function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);

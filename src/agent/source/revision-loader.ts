@@ -10,7 +10,8 @@ import { withEditedValues } from "../../core/plan/desired/live-release.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import type { RevisionEntry } from "../../core/revisions/entry.ts";
-import type { CommitWithInputs, PinForChildren } from "../../core/target/facts.ts";
+import type { CommitWithInputs } from "../../core/state/status/rollout-record.ts";
+import type { PinForChildren } from "../../core/target/facts.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
 import {
   findEntry,

@@ -189,9 +189,9 @@ export class CallStacks {
   /** @param local `undefined` for a stack that is planned instead. */
   #hasReported(local: RegisteredStack | undefined, { endedAtMs }: Read): boolean {
     if (endedAtMs === undefined || local === undefined) return endedAtMs !== undefined;
-    const { hasReviewedTip, pins, target } = local.source;
+    const { hasReviewedTip, holds, target } = local.source;
     const { since } = this.#rollback ?? {};
-    if (since !== undefined && pins.parentRollback.staysOutOf(since)) return true;
+    if (since !== undefined && holds.rollback.ofParent.staysOutOf(since)) return true;
     const isDecided =
       since === undefined
         ? target.kind !== "pinned" || hasReviewedTip || hasTipFailed(target.tip)
@@ -230,7 +230,7 @@ export class CallStacks {
   async #compareWithOtherCommits(name: string): Promise<void> {
     const { registry, setup } = this.#deps;
     const revision = this.#revision;
-    const unchanged = registry.get(setup.config.name)?.source.pins.unchanged;
+    const unchanged = registry.get(setup.config.name)?.source.unchanged;
     for (const commit of this.#listOtherCommits(name)) {
       if (this.#isUnchangedSince.has(commit)) continue;
       const found = await unchanged?.findCommit(commit).catch(tolerate(AgentError));

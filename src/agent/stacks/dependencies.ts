@@ -22,11 +22,11 @@ import { readMoveWaits } from "../children/stored-moves.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { InputOptions } from "../source/inputs.ts";
-import type { ActiveRevision, SourceTracker } from "../source/tracker.ts";
+import { StackHolds } from "../target/holds/list.ts";
+import type { ActiveRevision, SourceTracker } from "../target/tracker.ts";
 import { ClearedCommit } from "./cleared-commit.ts";
 import { type CheckedDependency, FluxOrder } from "./flux-order.ts";
 import type { OtherStacks } from "./other-stacks.ts";
-import type { ProjectHold } from "./project-hold.ts";
 import type { StackRegistry, StackWaits } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
 import { checkSharedInputs, sharesInputs } from "./shared-inputs.ts";
@@ -44,7 +44,7 @@ const NEW_KIND_WAIT_MS = 15_000;
 interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
-  readonly projectHold: ProjectHold;
+  readonly holds: StackHolds;
   readonly source: Pick<SourceTracker, "active" | "inputs" | "target">;
   readonly otherStacks: Pick<
     OtherStacks,
@@ -119,10 +119,10 @@ export class StackDependencies {
       withoutReady(this.#deps.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
-    const { projectHold, source } = this.#deps;
+    const { holds, source } = this.#deps;
     // Such a pass has no waits, but its errors and its children may await the project.
     const ignoresProject = source.active === undefined || source.target.isRollback;
-    const awaitsProject = ignoresProject && projectHold.wait !== undefined;
+    const awaitsProject = ignoresProject && holds.project.wait !== undefined;
     return isWaitingForKind || awaitsProject || this.#waits.length > 0
       ? this.#deps.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
@@ -140,7 +140,7 @@ export class StackDependencies {
     const { config, stacks } = this.#deps.setup;
     this.#passRevision = active;
     this.#passAtMs = this.#deps.setup.ports.clock.now();
-    const projectWaits = this.#deps.projectHold.beginPass(isRollback);
+    const projectWaits = this.#deps.holds.project.beginPass(isRollback);
     // A rollback goes in reverse order, so it waits only for dependents. A dependency may have
     // failed, or be rolled back too.
     if (isRollback) {
@@ -155,7 +155,7 @@ export class StackDependencies {
       ...findDependsOnErrors(config, this.#dependencies, stacks.current),
       ...projectWaits,
       ...this.overrides.waits,
-      ...this.#deps.registry.children.findMoveWaits(config, this.#deps.projectHold.isStarting),
+      ...this.#deps.registry.children.findMoveWaits(config, this.#deps.holds.project.isStarting),
     ];
     const needsRead = this.#dependencies.length > 0 || this.#unjudgedData !== undefined;
     if (!needsRead || knownWaits.length > 0) {

@@ -13,14 +13,21 @@ import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import type { OtherAgentStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
+import { StackHolds } from "../target/holds/list.ts";
 import { AgentActivity } from "./agent-activity.ts";
 import { LeftBehindObjects, type OtherStacksView } from "./left-behind.ts";
-import { type SwitchFamily, SwitchState } from "./switch-state.ts";
 
 interface Shared {
   /** The watches that the stacks of the process share. */
   readonly agentActivities: Map<ToolName, AgentActivity>;
   readonly children: { readonly tree: StackTree };
+}
+
+interface Deps {
+  readonly setup: StackSetup;
+  readonly holds: Pick<StackHolds, "has">;
+  readonly queue: Pick<WorkQueue, "requestPass">;
+  readonly registry: Shared;
 }
 
 const LEFT_TO_TOOL: OtherAgentStatus = {
@@ -37,7 +44,7 @@ export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
   readonly #shared: Shared;
-  readonly #switch: SwitchState;
+  readonly #holds: Pick<StackHolds, "has">;
   readonly #leftBehind: LeftBehindObjects;
   #subscriptions:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
@@ -47,12 +54,8 @@ export class OtherAgent {
   #assumedRules: StackRules | undefined;
   readonly #limitRules = memoize(limitRules);
 
-  constructor(
-    setup: StackSetup,
-    queue: Pick<WorkQueue, "requestPass">,
-    shared: Shared & SwitchFamily,
-  ) {
-    this.#switch = new SwitchState(setup, shared);
+  constructor({ holds, queue, registry: shared, setup }: Deps) {
+    this.#holds = holds;
     this.#setup = setup;
     this.#queue = queue;
     this.#shared = shared;
@@ -85,7 +88,6 @@ export class OtherAgent {
     this.#subscriptions ??=
       config.mode === "off" ? [] : predecessorsOf(config).map(({ name }) => this.#listen(name));
     for (const { activity } of this.#subscriptions) await activity.waitUntilLoaded();
-    if (this.#subscriptions.length > 0) await this.#switch.refresh();
     const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {
       this.#status = status;
@@ -97,18 +99,6 @@ export class OtherAgent {
     const { pruneBan, suspension } =
       leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
     return this.#limitRules(this.#assumedRules ?? this.#rules, suspension, pruneBan);
-  }
-
-  /**
-   * Passes on a new decision of `lockstep switch`, and forgets the objects that it has handed back.
-   * @returns whether there were any, so that the plan is outdated.
-   */
-  followSwitch(
-    history: { forgetReleased(snapshot: Snapshot): boolean },
-    snapshot: Snapshot,
-  ): boolean {
-    this.#switch.announce();
-    return this.#switch.isLeftToTool && history.forgetReleased(snapshot);
   }
 
   /** Warns of objects that the tool has applied and would have pruned, had it kept running. */
@@ -147,7 +137,7 @@ export class OtherAgent {
 
   #computeStatus(): OtherAgentStatus | undefined {
     const seen = this.#findRunningTool();
-    if (!this.#switch.isLeftToTool) return seen;
+    if (!this.#holds.has("switch")) return seen;
     return { ...(seen ?? LEFT_TO_TOOL), modeAfterSwitch: this.#setup.config.mode };
   }
 

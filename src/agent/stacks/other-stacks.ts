@@ -458,7 +458,7 @@ export class OtherStacks {
       loadProblem: this.#findLoadProblem(stack),
       isFormerName: hasTakenFilesOf(this.#setup.config, stack),
       isSuspended:
-        (localStack?.state.suspension ??
+        (localStack?.holds.suspension ??
           findSuspensionInGit(stack.name, this.#registry.children.tree)) !== undefined,
       ...(localStack && isVisible ? this.#describeLive(name, localStack) : NOT_OBSERVED),
     };
@@ -491,12 +491,12 @@ export class OtherStacks {
     };
   }
 
-  #describeLive(name: string, { cache, state }: RegisteredStack): LiveState {
+  #describeLive(name: string, { cache, holds }: RegisteredStack): LiveState {
     return {
       rollouts: cache.rollouts,
       referring: cache.crossStackReferrerKeys,
       // A stack that may not write prunes nothing, so it has no blockers.
-      pruneBlockersByOrphan: state.allowsWrites
+      pruneBlockersByOrphan: holds.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,
     };

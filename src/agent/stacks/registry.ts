@@ -24,7 +24,7 @@ import type { StackDisclosure } from "../disclosure/stack-disclosure.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { pause } from "../runtime/timers.ts";
-import type { SourceTracker } from "../source/tracker.ts";
+import type { SourceTracker } from "../target/tracker.ts";
 import type { AgentActivity } from "./agent-activity.ts";
 import { openChangeFamily } from "./change-family.ts";
 import { ObjectIndex } from "./object-index.ts";

@@ -41,7 +41,7 @@ export class ReturnOrder {
     if (
       !this.#wait ||
       !haveSameItems(this.#wait.change, change) ||
-      own?.state.allowsWrites === false
+      own?.holds.allowsWrites === false
     ) {
       this.#wait = { change, startMs: ports.clock.now() };
     }
@@ -59,7 +59,7 @@ export class ReturnOrder {
     const local = this.#reader.localOf(stack);
     if (local === undefined && !this.#registry.isInTransition(name)) return undefined;
     const { fault, isAtTip } = this.#reader.cachedViewOf(stack);
-    if (fault !== undefined || local?.state.allowsWrites === false) return undefined;
+    if (fault !== undefined || local?.holds.allowsWrites === false) return undefined;
     const isGoingBack = withoutReady(local?.status.objects ?? []).some(
       ({ goingBack, id, phase }) =>
         goingBack === true &&

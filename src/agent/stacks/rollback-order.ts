@@ -55,7 +55,7 @@ export class RollbackOrder {
     );
     const unfinishedDependent = dependents.find(({ name }) => {
       const { source, status } = this.#stackOf(name) ?? {};
-      if (source?.pins.parentRollback.staysOutOf(since)) return false;
+      if (source?.holds.rollback.ofParent.staysOutOf(since)) return false;
       // A status that was restored after a start of the agent has no `rollout`.
       const hasReported =
         status?.rollout !== undefined &&

@@ -1,4 +1,3 @@
-import { isApprovedWithParent } from "../../core/children/settings/holds.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { hasPlaceholderSettings } from "../../core/children/settings/record.ts";
 import { findSuspensionInGit } from "../../core/children/suspension.ts";
@@ -7,33 +6,24 @@ import { rootNameOf, type StackConfig } from "../../core/config/agent-config.ts"
 import type { ClusterError } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
-import { inheritSuspension, suspensionAfterMove } from "../../core/report/status/suspension.ts";
-import { parseUpgrade } from "../../core/state/migration/upgrade-record.ts";
+import { markRollback } from "../../core/state/holds/stored-rollback.ts";
+import { activeSuspension } from "../../core/state/holds/suspension.ts";
 import { requireClusterName } from "../../core/state/objects/cluster-name.ts";
 import {
-  activeSuspension,
   EMPTY_STORED_STATE,
   readStoredState,
   type StateConfigMap,
   type StoredState,
-  type Suspension,
   stateConfigMapId,
 } from "../../core/state/objects/state-config-map.ts";
-import { parseHeldDeclarations } from "../../core/state/records/held-declarations.ts";
 import {
   countUnreported,
   fastForward,
   parseRollouts,
   serializeRollouts,
 } from "../../core/state/records/rollout-history.ts";
-import {
-  keepsRollback,
-  markRollback,
-  type StoredRollback,
-} from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
-import type { Target } from "../../core/target/target.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -61,7 +51,6 @@ interface RunningStacks {
       readonly record: { readonly state?: PublishedState | undefined };
       publishState(state: PublishedState | undefined): void;
     };
-    hasRendered(stack: StackConfig, commit: string): boolean;
     isNewApplication(stack: StackConfig): boolean;
     findPredecessors(child: StackConfig): readonly string[];
     explainKeptByRename(child: StackConfig): string | undefined;
@@ -72,38 +61,22 @@ interface RunningStacks {
 interface RunningStack {
   readonly state: object;
   readonly queue: Pick<WorkQueue, "requestPass">;
-  readonly source: {
-    readonly target: Pick<Target<{ readonly isSubstitute?: boolean }>, "pin" | "revision">;
-    readonly contentKey: string | undefined;
-  };
 }
 
 /**
- * A state store that also reports a stack as suspended when one of its ancestors is. The suspension
- * is not copied to the child's ConfigMap, so it also applies to children that are added later.
- * A child that was moved or renamed also stays suspended with the stacks that it
- * came from.
+ * A state store that also reads the states from which a stack inherits holds: those of its ancestors, and of the
+ * stacks that a move or a rename has taken it from. Nothing is copied to the child's ConfigMap, so a suspension
+ * also applies to children that are added later.
  */
 export class InheritingStateStore extends StateStore {
-  /** Makes a stack that only plans show what `sync --prune` would do. */
-  previewsPrune = false;
+  /** The children that this one seems to replace, until its first rollout begins. */
+  predecessors: readonly string[] = [];
   readonly #setup: StackSetup;
   readonly #runningStacks: RunningStacks;
-  /**
-   * The last known state. `invalidate` keeps it, so that children can always check for a
-   * suspension.
-   */
-  #lastKnownState: StoredState | undefined;
-  /** The children that this one seems to replace, until its first rollout begins. */
-  #predecessors: readonly string[] = [];
+  #lastSeen: StoredState | undefined;
   readonly #readSuspensionInGit = memoize(
     ({ status }: StoredState) => readStatus(status)?.suspendedInGit,
   );
-  /** How often a stack was synced since the agent's upgrade, and which of its children wait for its sync. */
-  readonly #readWaits = memoize(({ heldDeclarations, upgrade }: StoredState) => ({
-    syncs: parseUpgrade(upgrade).syncs ?? 0,
-    children: new Set(parseHeldDeclarations(heldDeclarations)?.unapproved),
-  }));
   readonly #fetchedAncestorStates = new Map<string, PublishedState & { readonly atMs: number }>();
 
   constructor(setup: StackSetup, running: RunningStacks, hooks: StateHooks) {
@@ -114,118 +87,15 @@ export class InheritingStateStore extends StateStore {
     running.children.feedOf(setup.config.name).publishState(undefined);
   }
 
-  override get suspension(): Suspension | undefined {
-    const ownSuspension = super.suspension;
-    if (ownSuspension !== undefined) return ownSuspension;
-    const { config, ports } = this.#setup;
-    for (const name of this.#suspensionSources()) {
-      const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());
-      if (suspension === undefined) continue;
-      if (config.parent?.lineage.includes(name) === true) {
-        return inheritSuspension(suspension, name);
-      }
-      const isReplaced = name === config.parent?.formerName || this.#predecessors.includes(name);
-      return inheritSuspension(suspension, name, isReplaced ? "replaced" : "left");
-    }
-    // A stack that is itself suspended in Git is only observed.
-    if (config.parent?.suspendedInGit !== undefined) return undefined;
-    for (const name of this.#formerStacks(this.#predecessors)) {
-      const cause = this.#suspensionInGitOf(name);
-      if (cause !== undefined) return suspensionAfterMove(name, cause);
-    }
-    return undefined;
+  /** Unlike `current`, it stays while the state is being read again. */
+  get lastKnown(): StoredState | undefined {
+    return this.current?.content ?? this.#lastSeen;
   }
 
   /** The rollouts of each ancestor, newest first. The parent's come last. */
   get ancestorHistories(): readonly (readonly RolloutRecord[])[] {
     const { lineage = [] } = this.#setup.config.parent ?? {};
     return lineage.map((name) => this.#stateOf(name)?.rollouts ?? []);
-  }
-
-  /** Whether this is a rollback that an ancestor asked for, and a user has since resumed or replaced that one. */
-  hasResumed({ inheritedFrom = "", since }: StoredRollback): boolean {
-    const { lineage = [] } = this.#setup.config.parent ?? {};
-    const index = lineage.indexOf(inheritedFrom);
-    return (index < 0 ? [] : lineage.slice(index)).some((name) => {
-      const content = this.#contentOf(name);
-      return content !== undefined && !keepsRollback(content, since);
-    });
-  }
-
-  /** A rollback needs no approval, unless a parent that is not manual leads to files that the stack never ran. */
-  get #isInApprovedRollback(): boolean {
-    const { config, stacks } = this.#setup;
-    const { pin, revision } = this.#runningStacks.get(config.name)?.source.target ?? {};
-    const { name = "", sharesCommit } = config.parent ?? {};
-    const isStored = Boolean(this.#lastKnownState?.rollback);
-    if (isStored || !sharesCommit || !pin?.rollback?.inheritedFrom) {
-      return pin?.rollback !== undefined;
-    }
-    return (
-      revision?.isSubstitute === true || isApprovedWithParent(config, stacks.current.get(name))
-    );
-  }
-
-  /** How often someone has synced the stack or an ancestor since the agent was upgraded. */
-  get syncsSinceUpgrade(): number {
-    const { lineage = [] } = this.#setup.config.parent ?? {};
-    const states = [this.#lastKnownState, ...lineage.map((name) => this.#contentOf(name))];
-    return states.reduce((sum, each) => sum + (each ? this.#readWaits(each).syncs : 0), 0);
-  }
-
-  /** Whether the stack writes only in a sync: it is manual, or an ancestor has yet to apply its declaration. */
-  get needsApproval(): boolean {
-    const { apply, name, parent } = this.#setup.config;
-    if (apply.manual === true || parent === undefined) return apply.manual === true;
-    return parent.lineage.some((ancestor, index) => {
-      const content = this.#contentOf(ancestor);
-      return content && this.#readWaits(content).children.has(parent.lineage[index + 1] ?? name);
-    });
-  }
-
-  /** Whether `needsApproval` stops all writes, because no sync that covers the stack is running. */
-  get awaitsSync(): boolean {
-    if (!this.needsApproval || this.#isInApprovedRollback) return false;
-    const isRemoved = this.#setup.config.parent?.isRemoved === true;
-    return this.#listApprovals().length === 0 || (isRemoved && this.awaitsPrune);
-  }
-
-  /** Whether a manual Application keeps its orphans, because no `sync --prune` is running. */
-  get awaitsPrune(): boolean {
-    return (
-      this.#setup.config.parent?.isManualInTool === true &&
-      !this.previewsPrune &&
-      !this.#listApprovals().some((each) => each.requestedPrune === each.requestedSync)
-    );
-  }
-
-  /** The states, here or in an ancestor, whose sync request covers this stack. */
-  #listApprovals(): readonly StoredState[] {
-    const { config, stacks } = this.#setup;
-    const approvals: StoredState[] = [];
-    // A request counts once this stack has rendered its commit. Where a parent and its child follow
-    // different repositories or refs, the parent is checked instead.
-    let stackToCompare: StackConfig = config;
-    for (let stack = config; ;) {
-      const content = stack === config ? this.#lastKnownState : this.#contentOf(stack.name);
-      if (content && this.isApprovedBy(content, stackToCompare)) approvals.push(content);
-      const above = stacks.current.get(stack.parent?.name ?? "");
-      if (above === undefined || !isApprovedWithParent(stack, above)) return approvals;
-      if (stack.parent?.sharesCommit !== true) stackToCompare = above;
-      stack = above;
-    }
-  }
-
-  /** Whether a state has a sync request for this stack's content, or for a commit that `compared` has rendered. */
-  isApprovedBy(content: StoredState | undefined, compared = this.#setup.config): boolean {
-    const { approvedContent, requestedSync: commit } = content ?? {};
-    if (commit === undefined) return false;
-    const stacks = this.#runningStacks;
-    return (
-      stacks.children.hasRendered(compared, commit) ||
-      approvedContent?.includes(stacks.get(this.#setup.config.name)?.source.contentKey ?? "") ===
-        true
-    );
   }
 
   protected override async update(
@@ -245,15 +115,6 @@ export class InheritingStateStore extends StateStore {
     );
     if (this.current !== undefined) this.#onStateSeen(this.current.content);
     return isWritten;
-  }
-
-  /** Also false while a manual sync is awaited, or an ancestor's state is unknown. */
-  override get allowsReverts(): boolean {
-    return (
-      super.allowsReverts &&
-      !this.awaitsSync &&
-      this.#suspensionSources().every((name) => this.#contentOf(name) !== undefined)
-    );
   }
 
   /** A child's rollout begins with a record in the state of each ancestor. */
@@ -278,8 +139,8 @@ export class InheritingStateStore extends StateStore {
     const state = await super.read();
     this.#onStateSeen(state.content);
     const isNewChild = config.parent !== undefined && state.content.rollouts === undefined;
-    this.#predecessors = isNewChild ? this.#runningStacks.children.findPredecessors(config) : [];
-    for (const name of this.#formerStacks(this.#predecessors)) await this.#readAncestor(name);
+    this.predecessors = isNewChild ? this.#runningStacks.children.findPredecessors(config) : [];
+    for (const name of this.#formerStacks(this.predecessors)) await this.#readAncestor(name);
     return this.current ?? state;
   }
 
@@ -312,11 +173,11 @@ export class InheritingStateStore extends StateStore {
     const { agentNamespace, ports } = this.#setup;
     const copied = this.current?.content.copiedRollback;
     if (copied?.startsWith(`${name} `) !== true) return;
-    if (markRollback(name, this.#contentOf(name)?.rollback) === copied) return;
+    if (markRollback(name, this.contentOf(name)?.rollback) === copied) return;
     // The cache may be older than the copy.
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
     if (live === undefined) return;
-    const { rollback = "" } = readIntactState(live);
+    const { rollback } = readIntactState(live);
     const copiedRollback = markRollback(name, rollback);
     await this.write((newest) =>
       newest.copiedRollback !== copiedRollback ? { rollback, copiedRollback } : {},
@@ -331,8 +192,8 @@ export class InheritingStateStore extends StateStore {
   /** Publishes the state. If something has changed that other stacks inherit, requeues them. */
   #onStateSeen(content: StoredState): void {
     const { config } = this.#setup;
-    const previous = this.#lastKnownState;
-    this.#lastKnownState = content;
+    const previous = this.#lastSeen;
+    this.#lastSeen = content;
     this.#runningStacks.children
       .feedOf(config.name)
       .publishState({ content, rollouts: this.rolloutsOf(content) });
@@ -344,8 +205,9 @@ export class InheritingStateStore extends StateStore {
         each?.requestedSync,
         each?.approvedContent,
         each?.requestedPrune,
-        each && this.#readWaits(each).syncs,
-        each && [...this.#readWaits(each).children],
+        each?.upgrade?.syncs ?? 0,
+        each?.heldDeclarations?.unapproved ?? [],
+        [...(each?.switched ?? [])],
         each?.keptBecause,
         config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),
         each?.keptRollbacks,
@@ -359,7 +221,7 @@ export class InheritingStateStore extends StateStore {
     for (const { name } of stacks.current.all) {
       const { state, queue } = this.#runningStacks.get(name) ?? {};
       if (!(state instanceof InheritingStateStore)) continue;
-      if (state.#suspensionSources().includes(config.name)) queue?.requestPass();
+      if (state.listSuspensionSources().includes(config.name)) queue?.requestPass();
     }
   }
 
@@ -376,10 +238,10 @@ export class InheritingStateStore extends StateStore {
     );
   }
 
-  /** The stacks whose suspension this one inherits. */
-  #suspensionSources(): readonly string[] {
+  /** The stacks whose suspension this one inherits, beginning with its ancestors. */
+  listSuspensionSources(): readonly string[] {
     const { lineage = [] } = this.#setup.config.parent ?? {};
-    return [...lineage, ...this.#formerStacks(this.#predecessors)];
+    return [...lineage, ...this.#formerStacks(this.predecessors)];
   }
 
   /**
@@ -406,8 +268,7 @@ export class InheritingStateStore extends StateStore {
   #originsOf(name: string): readonly string[] {
     const { config, stacks } = this.#setup;
     const isOwn = name === config.name;
-    const { child, suspendedWith = [] } =
-      (isOwn ? this.#lastKnownState : this.#contentOf(name)) ?? {};
+    const { child, suspendedWith = [] } = this.contentOf(name) ?? {};
     const { formerName, isRemoved } = (isOwn ? config : stacks.current.get(name))?.parent ?? {};
     const newName =
       !isOwn && isRemoved === true
@@ -426,12 +287,10 @@ export class InheritingStateStore extends StateStore {
     const { config, ports, stacks } = this.#setup;
     if (config.parent === undefined) return {};
     // Any other predecessor may turn out to be still declared.
-    const removed = this.#predecessors.filter(
-      (name) => stacks.current.get(name)?.parent?.isRemoved,
-    );
+    const removed = this.predecessors.filter((name) => stacks.current.get(name)?.parent?.isRemoved);
     const suspended = [...this.#formerStacks(removed)].filter((name) => {
-      const content = this.#contentOf(name);
-      if (content === undefined || this.#suspensionInGitOf(name) !== undefined) return true;
+      const content = this.contentOf(name);
+      if (content === undefined || this.findSuspensionInGit(name) !== undefined) return true;
       return activeSuspension(content, ports.clock.now()) !== undefined;
     });
     const suspendedWith = suspended.length === 0 ? undefined : suspended.toSorted();
@@ -448,19 +307,20 @@ export class InheritingStateStore extends StateStore {
   }
 
   /** Until the stack's declarations are known after a restart, its stored status tells. */
-  #suspensionInGitOf(name: string): string | undefined {
+  findSuspensionInGit(name: string): string | undefined {
     const { tree } = this.#runningStacks.children;
     const stack = tree.byName.get(name);
     const isKnown =
       stack !== undefined &&
       stack.parent?.invalid?.hasLastGood !== false &&
       (!declaresChildren(stack) || tree.children.has(name));
-    const content = isKnown ? undefined : this.#contentOf(name);
+    const content = isKnown ? undefined : this.contentOf(name);
     return findSuspensionInGit(name, tree) ?? (content && this.#readSuspensionInGit(content));
   }
 
-  #contentOf(ancestor: string): StoredState | undefined {
-    return this.#stateOf(ancestor)?.content;
+  /** The last known state of this stack, or of one that it inherits from. */
+  contentOf(name: string): StoredState | undefined {
+    return name === this.#setup.config.name ? this.lastKnown : this.#stateOf(name)?.content;
   }
 
   #stateOf(ancestor: string): PublishedState | undefined {

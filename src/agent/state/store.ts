@@ -13,6 +13,7 @@ import {
 } from "../../core/model/object/object-id.ts";
 import { withPreconditions } from "../../core/plan/desired/request-body.ts";
 import type { JobResults } from "../../core/plan/model/snapshot.ts";
+import { markRollback } from "../../core/state/holds/stored-rollback.ts";
 import {
   ANY_KIND,
   type ApplySetScope,
@@ -22,7 +23,6 @@ import {
 import { requireClusterName } from "../../core/state/objects/cluster-name.ts";
 import { maskStoredState } from "../../core/state/objects/masked-state.ts";
 import {
-  activeSuspension,
   EMPTY_STORED_STATE,
   findDamage,
   hasInventory,
@@ -33,12 +33,10 @@ import {
   renderStateConfigMap,
   type StateConfigMap,
   type StoredState,
-  type Suspension,
   stateConfigMapId,
   withRevision,
 } from "../../core/state/objects/state-config-map.ts";
 import { type ParsedRollouts, reparseRollouts } from "../../core/state/records/rollout-history.ts";
-import { markRollback } from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
@@ -156,21 +154,6 @@ export class StateStore {
   /** Saves parsing a history again once it is stored. Its newest rollout may list hundreds of workloads. */
   expectRollouts(parsed: ParsedRollouts): void {
     this.#expectedRollouts = parsed;
-  }
-
-  /** The active suspension. */
-  get suspension(): Suspension | undefined {
-    return activeSuspension(this.#current?.content, this.#setup.ports.clock.now());
-  }
-
-  /** Whether the stack is known not to be suspended. False until the ConfigMap is read. */
-  get allowsReverts(): boolean {
-    return this.#current !== undefined && this.suspension === undefined;
-  }
-
-  /** Like `allowsReverts`, for the writes that must be recorded. */
-  get allowsWrites(): boolean {
-    return this.allowsReverts && this.refusedStack === undefined;
   }
 
   /** Why the API server refused the last write. */
@@ -347,7 +330,7 @@ export class StateStore {
    * - the rollout that the steps belong to, so that it is known to have begun;
    * - the images that they replace, so that a return to them is recognized;
    * - the workloads whose pods they change, so that their callers go on waiting.
-   * @returns false if a write was needed but not allowed. A `refusal` shows in `allowsWrites`.
+   * @returns false if a write was needed but not allowed. A `refusal` shows in `refusedStack`.
    */
   async writeAhead(
     { revision, scope, jobs = new Map(), ...given }: WriteAhead,
@@ -436,9 +419,9 @@ export class StateStore {
    * Deletes the ConfigMaps of earlier names. Call it once no member is labelled with an earlier
    * name.
    */
-  async deleteEarlierStates(): Promise<void> {
+  async deleteEarlierStates(mayWrite: () => boolean): Promise<void> {
     for (const live of await this.#readEarlierStates()) {
-      if (!this.allowsWrites) return;
+      if (!mayWrite()) return;
       await deleteControls(this.#setup.ports.agentCluster, idOf(live));
       await this.#setup.ports.agentCluster.delete({
         ref: { id: idOf(live), apiVersion: "v1" },

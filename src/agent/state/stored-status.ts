@@ -1,8 +1,8 @@
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
+import { activeSuspension } from "../../core/state/holds/suspension.ts";
 import { isStatusInherited } from "../../core/state/objects/agent-liveness.ts";
 import {
-  activeSuspension,
   readStoredState,
   type StoredState,
   stateConfigMapId,

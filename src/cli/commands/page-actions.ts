@@ -23,8 +23,7 @@ import { formatTime, timeText } from "../../core/model/base/time.ts";
 import { parseDuration } from "../../core/model/values/duration.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeApproval } from "../../core/report/messages/approval.ts";
-import { activeSuspension, type Suspension } from "../../core/state/objects/state-config-map.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { activeSuspension, type Suspension } from "../../core/state/holds/suspension.ts";
 import { describeActor, findConfirmation } from "../../core/state/status/actions.ts";
 import { nameChange, nameRollout, recordedCommit } from "../../core/state/status/named-commit.ts";
 import type {
@@ -130,7 +129,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<Outcome>>> = 
     const { stack, request, context } = run;
     const { content } = await stack.state.read();
     const suspension = activeSuspension(content, context.now());
-    const rollback = parseRollback(content.rollback);
+    const { rollback } = content;
     async function act(): Promise<ActionResult> {
       const result = { stack: request.stack, suspension: undefined, ...(await resume(stack)) };
       return done(renderSuspension(result, "text"));
@@ -229,7 +228,7 @@ const ACTIONS: Readonly<Record<Action, (run: ActionRun) => Promise<Outcome>>> = 
   async sync(run) {
     const { stack, request } = run;
     const { rollback, window } = (await stack.state.readStatus()) ?? {};
-    if (stack.state.suspension ?? rollback) {
+    if (stack.holds.suspension ?? rollback) {
       return refuse(`the stack is ${rollback ? "rolled back" : "suspended"}; resume it first`);
     }
     if (window !== undefined) return refuse("a deployment window holds the newest commit");
@@ -326,6 +325,6 @@ async function checkResume(run: ActionRun): Promise<ActionResult | undefined> {
   const request = { ...run.request, verb: "resume" } as const;
   const stacks = await findActionStacks(run.replica, request, run);
   await using stack = stacks.open(request.stack);
-  const rollback = parseRollback((await stack.state.read()).content.rollback);
+  const { rollback } = (await stack.state.read()).content;
   return await checkReach({ ...run, stack, stacks, request, mayReach }, rollback?.to ?? "tip");
 }

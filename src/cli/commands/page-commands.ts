@@ -17,8 +17,7 @@ import { parseDuration } from "../../core/model/values/duration.ts";
 import { HOTFIX_MS_MAX } from "../../core/plan/policy/hotfix-request.ts";
 import { describeApproval } from "../../core/report/messages/approval.ts";
 import { warnOfUndoneRollout } from "../../core/report/messages/rollouts.ts";
-import { activeSuspension, type Suspension } from "../../core/state/objects/state-config-map.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
+import { activeSuspension, type Suspension } from "../../core/state/holds/suspension.ts";
 import { describeActor, findConfirmation } from "../../core/state/status/actions.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { isTipRejected } from "../../core/state/status/status-predicates.ts";
@@ -92,7 +91,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     const { stack, request, options, context } = action;
     const { content } = await stack.state.read();
     const isSuspended = activeSuspension(content, context.now()) !== undefined;
-    const rollback = parseRollback(content.rollback);
+    const { rollback } = content;
     const endsRollback = rollback !== undefined && !isSuspended && options.isForAll !== true;
     const denial = await action.checkReach((endsRollback ? undefined : rollback?.to) ?? "tip");
     if (denial !== undefined) return denial;
@@ -171,7 +170,7 @@ const ACTIONS: Record<keyof CommandResults, (action: CommandAction) => Promise<A
     }
     await releaseUpgradeHold(stack);
     // Only a stack that the user has named is approved.
-    const mayApprove = options.isForAll !== true && stack.state.needsApproval;
+    const mayApprove = options.isForAll !== true && stack.holds.approval.isNeeded;
     const result = mayApprove ? await approve(stack, request) : answer(null);
     replica.requestFetch(stack.setup.config, tip);
     return result;

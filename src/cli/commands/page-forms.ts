@@ -54,7 +54,8 @@ export async function ifSyncIsSeen(
   if (!("plans" in result)) return result;
   const { plans } = result;
   const [plan, ...descendants] = plans;
-  const { needsApproval, rollouts } = run.stack.state;
+  const { rollouts } = run.stack.state;
+  const needsApproval = run.stack.holds.approval.isNeeded;
   const waiting = descendants.filter(
     (each) => needsApproval && (each.approval ?? (each.suspended && !isPinned(each))),
   );
@@ -124,7 +125,7 @@ async function ifPinnedPruneIsSeen(
 /** The objects count too, because a change that came and went since the form leaves more of them to delete. */
 function describePrune({ stack }: ActionRun, plans: Plans): Omit<Form, "contents"> {
   const heading = `confirms the prune at ${nameChange(plans[0])}, and applies no other change`;
-  const condition = stack.state.needsApproval ? "; the commit needs its approval too" : "";
+  const condition = stack.holds.approval.isNeeded ? "; the commit needs its approval too" : "";
   return {
     subject: listConfirmedIds(plans),
     list: async () => [[heading, condition], ...listConfirmed(plans)],

@@ -25,7 +25,7 @@ export async function readPlans(run: ActionRun): Promise<ActionResult | { readon
   const { stack, replica, request, context } = run;
   const { config, ports } = stack.setup;
   replica.requestFetch(config);
-  stack.state.previewsPrune = request.prune === true;
+  stack.holds.approval.previewsPrune = request.prune === true;
   const limit = { timeoutMs: LIMITS.timeoutMs, signal: context.signal };
   const plan = await withDeadline(ports.clock, limit, async () =>
     previewStack(stack, { hasDiffs: true }),

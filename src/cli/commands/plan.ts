@@ -3,7 +3,7 @@ import {
   type PreviewOptions,
   previewStacks,
 } from "../../agent/operations/preview.ts";
-import { findClosedWindow } from "../../agent/source/window-hold.ts";
+import { findClosedWindow } from "../../agent/target/holds/window.ts";
 import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";

@@ -102,7 +102,7 @@ async function suspendOwners(
   const suspended = await owners.withEachStack(async ({ stack }) => {
     const { name } = stack.setup.config;
     if ((await stack.state.read()).live === undefined) return [];
-    if (command.isDryRun || stack.state.suspension?.until === "") return [name];
+    if (command.isDryRun || stack.holds.suspension?.until === "") return [name];
     await suspendStack(stack, { reason: "restore", until: "" });
     context.log.info(`suspended stack ${name}`, NOTICE);
     return [name];

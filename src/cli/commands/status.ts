@@ -5,8 +5,8 @@ import {
   withAncestorStatuses,
 } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { Liveness } from "../../agent/state/liveness.ts";
+import { findClosedWindow } from "../../agent/target/holds/window.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";

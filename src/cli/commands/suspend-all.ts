@@ -6,12 +6,10 @@ import { timeText } from "../../core/model/base/time.ts";
 import {
   activeSuspension,
   endsBefore,
-  readStoredState,
-  type StoredState,
   type Suspension,
-} from "../../core/state/objects/state-config-map.ts";
+} from "../../core/state/holds/suspension.ts";
+import { readStoredState, type StoredState } from "../../core/state/objects/state-config-map.ts";
 import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { recordedCommit } from "../../core/state/status/named-commit.ts";
 import type { ChildStateConfigMap } from "../context/children/recorded.ts";
 import type { CommandRun, InvocationOf } from "../invocation/invocation.ts";
@@ -92,7 +90,7 @@ export async function suspendOrResumeOne(
 ): Promise<StackSuspension> {
   const { name } = stack.setup.config;
   await stack.state.read();
-  const previousSuspension = stack.state.suspension;
+  const previousSuspension = stack.holds.suspension;
   const state = stack.state.current?.content;
   if (request !== undefined) {
     const isCovered = previousSuspension !== undefined && !endsBefore(previousSuspension, request);
@@ -102,7 +100,7 @@ export async function suspendOrResumeOne(
     return { ...resultOf(name, request, state, text), isChanged: true };
   }
   if (previousSuspension !== undefined) await suspendStack(stack, undefined);
-  const inheritedSuspension = stack.state.suspension;
+  const inheritedSuspension = stack.holds.suspension;
   if (inheritedSuspension) {
     const stillText = `still ${describeSuspension(inheritedSuspension)}`;
     return resultOf(name, inheritedSuspension, state, stillText);
@@ -135,7 +133,7 @@ function resultOf(
   text: string,
 ): StackSuspension {
   const suspended = suspension ? { reason: suspension.reason, until: suspension.until } : null;
-  const rolledBackTo = parseRollback(state?.rollback)?.to;
+  const rolledBackTo = state?.rollback?.to;
   if (rolledBackTo === undefined) return { name, suspended, text };
   const named = recordedCommit(parseRollouts(state?.rollouts), rolledBackTo);
   const note = `stays rolled back to ${shortCommit(named)} (to end that: lockstep resume ${name})`;

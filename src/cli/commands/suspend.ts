@@ -2,7 +2,7 @@ import { suspendStack } from "../../agent/operations/controls.ts";
 import { endKeptRollbacks, endRollback } from "../../agent/operations/rollback.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import { findClosedWindow } from "../../agent/source/window-hold.ts";
+import { findClosedWindow } from "../../agent/target/holds/window.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { timeText } from "../../core/model/base/time.ts";
@@ -11,7 +11,6 @@ import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { withSuspension } from "../../core/report/status/suspension.ts";
 import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { RollbackStatus } from "../../core/state/status/incident-status.ts";
 import { blamedCommit, recordedCommit } from "../../core/state/status/named-commit.ts";
@@ -52,14 +51,14 @@ export async function suspendOrResumeStack(
 
 /** The stored status may be older than a suspension or a rollback, so those come from the state. */
 async function mayResume(
-  { setup, state }: Reconciler,
+  { holds, setup, state }: Reconciler,
   invocation: InvocationOf<"suspend" | "resume">,
 ): Promise<boolean> {
   if (!canAsk(invocation)) return true;
   const { content } = await state.read();
   const { rollback: _, ...stored } = readStatus(content.status) ?? emptyStatus(setup.config.name);
-  const rollback = parseRollback(content.rollback);
-  const status = { ...withSuspension(stored, state.suspension), ...(rollback && { rollback }) };
+  const { rollback } = content;
+  const status = { ...withSuspension(stored, holds.suspension), ...(rollback && { rollback }) };
   const isConfirmed = await confirmResume(
     status,
     invocation,
@@ -77,11 +76,11 @@ export async function resume(
   stack: Reconciler,
 ): Promise<Pick<SuspensionResult, "inherited" | "rollback" | "endedChildRollbacks">> {
   const { content } = await stack.state.read();
-  const wasSuspended = stack.state.suspension !== undefined;
-  const ownRollback = parseRollback(content.rollback);
+  const wasSuspended = stack.holds.suspension !== undefined;
+  const ownRollback = content.rollback;
   const { rollback: statusRollback, window } = readStatus(content.status) ?? {};
   await suspendStack(stack, undefined);
-  const inheritedSuspension = stack.state.suspension;
+  const inheritedSuspension = stack.holds.suspension;
   const inherited = inheritedSuspension && {
     reason: inheritedSuspension.reason,
     until: inheritedSuspension.until,

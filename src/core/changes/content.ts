@@ -100,6 +100,13 @@ export function mayContainSecret({ secrets = [], problems = [] }: ToolObject): b
   return secrets.length + problems.length > 0;
 }
 
+/**
+ * The stacks, among one and its descendants, whose content differs between two revisions.
+ * `pending`: children cannot be compared yet, for example while one is starting.
+ * `unknown`: a commit or its inputs cannot be read.
+ */
+export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
+
 /** Whether two checkouts have the same objects and declarations, wherever in the files they are. */
 export function haveSameContent(a: RenderedContent, b: RenderedContent): boolean {
   return (

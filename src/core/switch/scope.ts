@@ -8,7 +8,7 @@ import { normalizeFolder } from "../manifests/files/source-tree.ts";
 import { isJsonObject, type JsonObject, numberAt } from "../model/object/json.ts";
 import { idOf } from "../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../model/object/object-id.ts";
-import { isLeftToTool, type Runner, type SwitchRecord } from "../state/records/switch-record.ts";
+import { isLeftToTool, type Runner, type SwitchRecord } from "../state/holds/switch-record.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
 import { type Edit, editOf } from "./edits.ts";
 import {

@@ -1,29 +1,6 @@
-import type { StoredRollback } from "../state/records/stored-rollback.ts";
 import type { RollbackStatus, WindowHoldStatus } from "../state/status/incident-status.ts";
 import type { RolloutRecord } from "../state/status/rollout-record.ts";
-
-/** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
-export interface CommitWithInputs {
-  readonly commit: string;
-  readonly inputs?: string | undefined;
-}
-
-/**
- * The stacks, among this one and its descendants, whose content differs between two revisions.
- * `pending`: children cannot be compared yet, for example while one is starting.
- * `unknown`: a commit or its inputs cannot be read.
- */
-export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
-
-export type WindowDecision =
-  | { readonly kind: "open" | "overridden" | "unchanged" }
-  | {
-      readonly kind: "held";
-      /** The commit and inputs at which the stack stays. `undefined` if it has applied nothing yet. */
-      readonly begunRollout: CommitWithInputs | undefined;
-      readonly difference: ChangedStacks;
-      readonly status: WindowHoldStatus;
-    };
+import type { StackHold } from "./holds.ts";
 
 /** What a parent's declarations were rendered from. */
 export interface DeclarationsOrigin {
@@ -95,7 +72,7 @@ export interface Tip {
   readonly isHeldByParent?: true;
 }
 
-/** What a stack knew when it last activated a revision. Optional facts answer a `TargetNeed`. */
+/** What a stack knew when it last activated a revision. */
 export interface ActivationFacts<Revision> {
   readonly stack: {
     readonly name: string;
@@ -104,23 +81,24 @@ export interface ActivationFacts<Revision> {
   /** The newest valid revision: the tip, or else the last good one. */
   readonly newest: Revision | undefined;
   readonly isNewestTip: boolean;
-  readonly isSuspended: boolean;
-  readonly rollback: StoredRollback | undefined;
+  readonly holds: readonly StackHold[];
+  /** `closed` without a hold means that the newest revision changes nothing. */
+  readonly windows: "open" | "overridden" | "closed";
   /** The stack's rollouts, newest first. */
   readonly rollouts: readonly RolloutRecord[];
   /** The stored rollouts that only its children ran. */
   readonly childRollouts?: string | undefined;
   /** From the parent's record: the pin that came with the stack's commit and declaration. */
   readonly parent: PinForChildren | undefined;
-  readonly wasLastGoodRead?: true;
-  readonly window?: WindowDecision;
-  /** `revision` is `undefined` if the pinned revision is neither stored nor can be rendered. */
-  readonly pinned?: { readonly at: CommitWithInputs; readonly revision: Revision | undefined };
+  /** The revision that a hold keeps. Absent if it is neither stored nor can be rendered. */
+  readonly pinned?: Revision | undefined;
   readonly origin?: DeclarationsOrigin | undefined;
 }
 
 /** What may change at any time, also while a pass writes. */
 export interface LatestFacts {
+  /** False until the stack has first chosen a revision. */
+  readonly isActivated: boolean;
   readonly tip: Tip;
   /** Whether a rollback was requested or has ended since the activation. */
   readonly hasRollbackChanged: boolean;

@@ -1,8 +1,10 @@
-import type { StoredRollback } from "../state/records/stored-rollback.ts";
+import type { StoredRollback } from "../state/holds/stored-rollback.ts";
 import { indexOfRollout, withChildrenOnly } from "../state/rollback/tree-history.ts";
 import type { RollbackStatus } from "../state/status/incident-status.ts";
 import type { RolloutRecord } from "../state/status/rollout-record.ts";
-import type { ActivationFacts, HistoryAtTarget, PinForChildren, WindowDecision } from "./facts.ts";
+import type { ActivationFacts, HistoryAtTarget, PinForChildren } from "./facts.ts";
+import type { StackHold } from "./holds.ts";
+import { findHold } from "./holds.ts";
 
 type Facts = ActivationFacts<{ readonly commit: string }>;
 
@@ -15,21 +17,23 @@ export function findPinForChildren(
   commit: string | undefined,
   isAtTip: boolean,
 ): PinForChildren {
-  const { rollback, rollouts, window, origin } = facts;
+  const { holds, rollouts, origin } = facts;
+  const { rollback } = findHold(holds, "rollback") ?? {};
+  const window = findHold(holds, "window");
   const ownRollback = rollback && {
     rolledBackAt: rollback.since,
     rollback: statusOf(rollback, facts.parent),
   };
   const rolledBack: PinForChildren | undefined =
     ownRollback ?? (isAtTip ? inheritRollback(facts, commit) : findEndedRollback(rollouts, commit));
-  const windowHold = window?.kind === "held" ? windowHoldOf(window) : inheritWindow(facts);
+  const windowHold = window ? windowHoldOf(window) : inheritWindow(facts);
   const history = rolledBack && (rolledBack.history ?? splitAtTarget(facts, commit));
-  const isBehindTip = window?.kind === "held" || isCommitBehindTip(facts);
+  const isBehindTip = window !== undefined || isCommitBehindTip(facts);
   return {
     ...(rolledBack && { ...rolledBack, history }),
     ...(isBehindTip && { isBehindTip }),
     ...(windowHold && { window: windowHold }),
-    overrodeWindow: window?.kind === "overridden",
+    overrodeWindow: facts.windows === "overridden",
     origin,
   };
 }
@@ -96,9 +100,10 @@ function findEndedRollback(
 
 /** `undefined` if the history no longer has the rollout of `commit`. */
 function splitAtTarget(
-  { childRollouts, rollback, rollouts }: Facts,
+  { childRollouts, holds, rollouts }: Facts,
   commit: string | undefined,
 ): HistoryAtTarget | undefined {
+  const { rollback } = findHold(holds, "rollback") ?? {};
   if (rollback?.span !== undefined) {
     const history = withChildrenOnly(rollouts, childRollouts);
     const from = Math.max(0, indexOfRollout(history, rollback.span.from));
@@ -123,10 +128,7 @@ function inheritWindow({ stack, parent }: Facts): PinForChildren["window"] {
   return { ...parent.window, status };
 }
 
-function windowHoldOf({
-  status,
-  difference,
-}: Extract<WindowDecision, { kind: "held" }>): PinForChildren["window"] {
+function windowHoldOf({ status, difference }: StackHold<"window">): PinForChildren["window"] {
   if (difference === "pending") return undefined;
   if (difference === "unknown") return { status, stacks: new Set(), mayChangeAll: true };
   return { status, stacks: difference };

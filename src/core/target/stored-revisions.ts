@@ -1,8 +1,7 @@
 import type { RevisionEntry } from "../revisions/entry.ts";
+import type { StoredRollback } from "../state/holds/stored-rollback.ts";
 import { listGood, type Revision } from "../state/records/rollout-history.ts";
-import type { StoredRollback } from "../state/records/stored-rollback.ts";
-import type { RolloutRecord } from "../state/status/rollout-record.ts";
-import type { CommitWithInputs } from "./facts.ts";
+import type { CommitWithInputs, RolloutRecord } from "../state/status/rollout-record.ts";
 import { findRolloutBefore } from "./inheritance.ts";
 
 type Entry = Pick<RevisionEntry, "commit" | "inputsId" | "content">;

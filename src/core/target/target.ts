@@ -1,25 +1,8 @@
 import type { StackStatus } from "../state/status/status-document.ts";
-import type {
-  ActivationFacts,
-  CommitWithInputs,
-  LatestFacts,
-  PinForChildren,
-  SourceFacts,
-  Tip,
-} from "./facts.ts";
+import type { ActivationFacts, LatestFacts, PinForChildren, SourceFacts, Tip } from "./facts.ts";
+import type { HoldCause, StackHold } from "./holds.ts";
+import { findHold, findPin } from "./holds.ts";
 import { findPinForChildren } from "./inheritance.ts";
-
-/** What keeps a stack at an earlier revision. */
-export interface Pin {
-  readonly cause: "rollback" | "window";
-  /** `undefined` if a window holds a stack that has applied nothing yet. */
-  readonly at: CommitWithInputs | undefined;
-}
-
-/** A fact that the choice still lacks. The caller adds it to the facts, and asks again. */
-export type TargetNeed =
-  | { readonly type: "last-good" | "window" }
-  | { readonly type: "pinned"; readonly cause: Pin["cause"]; readonly at: CommitWithInputs };
 
 type TargetChoice<Revision> =
   | { readonly kind: "tip"; readonly revision: Revision }
@@ -27,7 +10,7 @@ type TargetChoice<Revision> =
   | { readonly kind: "last-good"; readonly revision: Revision }
   | {
       readonly kind: "pinned";
-      readonly cause: Pin["cause"];
+      readonly cause: HoldCause;
       readonly revision?: Revision | undefined;
     }
   /** The next activation chooses again, because the tip has moved or a rollback has begun or ended. */
@@ -65,40 +48,36 @@ export type Target<Revision> = TargetChoice<Revision> & {
   readonly status: Pick<StackStatus, "rollback" | "window"> | undefined;
 };
 
-/**
- * Chooses what a stack should run: a rollback's target, the revision that a window holds, the tip, or else the
- * last good revision. While `need` is set, the target is a draft that must not be activated.
- */
+/** Chooses what a stack should run: the revision that a hold keeps, the tip, or else the last good revision. */
 export function chooseTarget<Revision extends { readonly commit: string }>(
   facts: SourceFacts<Revision>,
-): { readonly target: Target<Revision>; readonly need: TargetNeed | undefined } {
-  const { tip } = facts;
-  const ownPin = findPin(facts);
-  const need = findNeed(facts, ownPin);
+): Target<Revision> {
+  const { holds, tip } = facts;
+  const ownPin = findPin(holds);
   const choice = choose(facts, ownPin);
   const isSourceUnread = facts.tip.commit === "" || facts.parent?.isSourceUnread;
   const pin = {
     ...findPinForChildren(facts, choice.revision?.commit, facts.isNewestTip && !ownPin),
     ...(isSourceUnread && { isSourceUnread }),
   };
-  const status = need === undefined ? describePin(facts, pin) : undefined;
+  const status = facts.isActivated ? describePin(facts, pin) : undefined;
   const writes = findWrites(choice, facts);
-  const target: Target<Revision> = {
+  return {
     ...choice,
     tip,
     isTipUnusable: hasTipFailed(tip) && tip.commit !== "" && !facts.isNewestTip,
     commit: ownPin?.at?.commit ?? tip.commit,
     state: stateOf(choice, tip),
     isCurrent: writes === "all",
-    writes: facts.isSuspended ? "none" : writes,
+    // A stack that is resumed meanwhile chooses again first, because its windows may hold it then.
+    writes: findHold(holds, "suspension") ? "none" : writes,
     mayPrune: choice.kind !== "last-good" || facts.tip.commit !== "",
     freshness: isDeciding(facts, ownPin) ? "deciding" : findFreshness(choice, facts, status),
     pin,
     isRollback: pin.rolledBackAt !== undefined,
-    areWindowsClosed: areWindowsClosed(facts),
+    areWindowsClosed: facts.windows === "closed",
     status,
   };
-  return { target, need };
 }
 
 /** Whether the tip is invalid or cannot be read, whatever the stack runs. */
@@ -112,32 +91,12 @@ export function hasRollbackChanged(target: Target<unknown>): boolean {
 
 /** The revision that these facts choose. */
 export function activeOf<Revision>(facts: ActivationFacts<Revision>): Revision | undefined {
-  return findPin(facts) === undefined ? facts.newest : facts.pinned?.revision;
-}
-
-export function findPin({ rollback, window }: ActivationFacts<unknown>): Pin | undefined {
-  if (rollback !== undefined) {
-    return { cause: "rollback", at: { commit: rollback.to, inputs: rollback.toInputs } };
-  }
-  return window?.kind === "held" ? { cause: "window", at: window.begunRollout } : undefined;
-}
-
-function findNeed(facts: ActivationFacts<unknown>, pin: Pin | undefined): TargetNeed | undefined {
-  const { newest, rollback } = facts;
-  if (newest === undefined && rollback === undefined && facts.wasLastGoodRead !== true) {
-    return { type: "last-good" };
-  }
-  // No window holds a rollback, but one may hold the commit that would end it.
-  if (facts.window === undefined && (rollback === undefined || rollback.seen?.isHeld === true)) {
-    return { type: "window" };
-  }
-  const isUnloaded = pin?.at !== undefined && facts.pinned === undefined;
-  return isUnloaded ? { type: "pinned", cause: pin.cause, at: pin.at } : undefined;
+  return findPin(facts.holds) === undefined ? facts.newest : facts.pinned;
 }
 
 function choose<Revision extends { readonly commit: string }>(
   facts: SourceFacts<Revision>,
-  pin: Pin | undefined,
+  pin: StackHold | undefined,
 ): TargetChoice<Revision> {
   const { tip } = facts;
   const revision = activeOf(facts);
@@ -158,10 +117,6 @@ function findWrites(
   return kind === "last-good" && isTipOnItsWay(facts) ? "reverts" : "all";
 }
 
-function areWindowsClosed({ window }: ActivationFacts<unknown>): boolean {
-  return window?.kind === "held" || window?.kind === "unchanged";
-}
-
 function stateOf({ kind, revision }: TargetChoice<unknown>, tip: Tip): Target<unknown>["state"] {
   if (kind === "tip" || kind === "pinned") return revision === undefined ? "failed" : "reached";
   return kind !== "superseded" && hasTipFailed(tip) ? "failed" : "pending";
@@ -172,13 +127,12 @@ function isTipOnItsWay({ tip }: LatestFacts): boolean {
   return tip.state === "rendering" || tip.state === "not-fetched";
 }
 
-function isDeciding(facts: SourceFacts<unknown>, pin: Pin | undefined): boolean {
-  const { window } = facts;
+function isDeciding(facts: SourceFacts<unknown>, pin: StackHold | undefined): boolean {
   return (
     facts.awaitsParentCommit ||
     facts.isChartProvisional ||
     (isTipOnItsWay(facts) && pin === undefined) ||
-    (window?.kind === "held" && window.difference === "pending")
+    findHold(facts.holds, "window")?.difference === "pending"
   );
 }
 
@@ -192,11 +146,12 @@ function findFreshness(
 }
 
 function describePin(
-  { stack, window: decision }: ActivationFacts<unknown>,
+  { holds, stack }: ActivationFacts<unknown>,
   { rollback, window }: PinForChildren,
 ): Target<unknown>["status"] {
   const mayBeChanged = window?.mayChangeAll === true && stack.parent?.sharesCommit === true;
-  const isHeld = decision?.kind === "held" || mayBeChanged || window?.stacks.has(stack.name);
+  const isHeld =
+    findHold(holds, "window") !== undefined || mayBeChanged || window?.stacks.has(stack.name);
   return {
     ...(rollback && { rollback }),
     ...(isHeld && window && { window: window.status }),

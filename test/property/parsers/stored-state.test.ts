@@ -26,7 +26,14 @@ import {
   parseIndex,
 } from "../../../src/core/report/history/branch-files.ts";
 import { parseHookState, serializeHookState } from "../../../src/core/rollout/hooks/state.ts";
-import { parseUpgrade } from "../../../src/core/state/migration/upgrade-record.ts";
+import { parseHeldDeclarations } from "../../../src/core/state/holds/held-declarations.ts";
+import { parseRollback } from "../../../src/core/state/holds/stored-rollback.ts";
+import {
+  formatSwitchRecord,
+  parseSwitchRecord,
+} from "../../../src/core/state/holds/switch-record.ts";
+import { parsePausedSync } from "../../../src/core/state/holds/sync-request.ts";
+import { parseUpgrade } from "../../../src/core/state/holds/upgrade-record.ts";
 import { parseControls } from "../../../src/core/state/objects/controls.ts";
 import {
   EMPTY_STORED_STATE,
@@ -35,7 +42,6 @@ import {
   type StoredState,
   stateConfigMapId,
 } from "../../../src/core/state/objects/state-config-map.ts";
-import { parseHeldDeclarations } from "../../../src/core/state/records/held-declarations.ts";
 import {
   parseRollouts,
   serializeRollouts,
@@ -43,13 +49,7 @@ import {
 import { parseDataRecord, renderDataRecord } from "../../../src/core/state/records/stored-data.ts";
 import { parseFailure, updateFailure } from "../../../src/core/state/records/stored-failure.ts";
 import { readFights, renderFights } from "../../../src/core/state/records/stored-fights.ts";
-import { parseRollback } from "../../../src/core/state/records/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../src/core/state/records/stored-status.ts";
-import {
-  formatSwitchRecord,
-  parseSwitchRecord,
-} from "../../../src/core/state/records/switch-record.ts";
-import { parsePausedSync } from "../../../src/core/state/records/sync-request.ts";
 import { parseActions } from "../../../src/core/state/status/actions.ts";
 import { ROLLBACK } from "../../support/documents/incidents.ts";
 import { editLogText, proposedDrift } from "../../support/documents/proposal-builder.ts";
@@ -236,7 +236,7 @@ describeParser("a rollback", {
 
 describeParser("the copy of a suspension and rollback", {
   parse: parseControls,
-  write: JSON.stringify,
+  write: (controls) => JSON.stringify({ ...controls, rollback: JSON.stringify(controls.rollback) }),
   samples: jsonSamples({
     suspension: { reason: "INC-1", until: "", since: "2026-01-01T00:00:00Z" },
     rollback: JSON.stringify(ROLLBACK),

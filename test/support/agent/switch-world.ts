@@ -4,7 +4,7 @@ import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { annotationOf, idOf } from "../../../src/core/model/object/live-object.ts";
 import { emptyStatus } from "../../../src/core/report/status/empty-status.ts";
-import { isLeftToTool, type SwitchRecord } from "../../../src/core/state/records/switch-record.ts";
+import { isLeftToTool, type SwitchRecord } from "../../../src/core/state/holds/switch-record.ts";
 import type { StackStatus } from "../../../src/core/state/status/status-document.ts";
 import { RELEASED } from "../../../src/core/switch/back.ts";
 import { fetchRequestOf } from "../../../src/core/switch/forward.ts";

@@ -18,7 +18,7 @@ import type { PullRequestStatus } from "../../../core/state/status/status-docume
 import { findUndoneCommits } from "../../adopt/undone-commits.ts";
 import type { RunningStack } from "../../children/running-stack.ts";
 import { withoutPrivateValues } from "../../edits/candidates.ts";
-import type { SourceTracker } from "../../source/tracker.ts";
+import type { SourceTracker } from "../../target/tracker.ts";
 import type { PublisherContext } from "../context.ts";
 import type { ReportPublisher } from "../reports.ts";
 import type { ProposalExchange } from "./exchange.ts";

@@ -37,11 +37,12 @@ import type { StackSetup } from "../../runtime/setup.ts";
 import { TimeSlices } from "../../runtime/turns.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
 import { readDeployedObjects } from "../../source/release/helm-records.ts";
-import type { ActiveRevision, SourceTracker } from "../../source/tracker.ts";
 import type { StackDependencies } from "../../stacks/dependencies.ts";
 import type { OtherAgent } from "../../stacks/other-agent.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { InheritingStateStore } from "../../state/inheriting-store.ts";
+import { StackHolds } from "../../target/holds/list.ts";
+import type { ActiveRevision, SourceTracker } from "../../target/tracker.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
 import { preflightFirstCreates } from "./first-creates.ts";
@@ -74,6 +75,7 @@ const NO_CONTENT = {};
 
 interface Deps extends QueryDeps {
   readonly source: SourceTracker;
+  readonly holds: StackHolds;
   readonly state: InheritingStateStore;
   readonly otherStacks: OtherStacks;
   readonly dependencies: StackDependencies;
@@ -357,7 +359,7 @@ export class PlannerState {
     active: ActiveRevision,
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
-    const { cache, family, otherStacks, requests, state } = this.#deps;
+    const { cache, family, holds, otherStacks, requests, state } = this.#deps;
     const [{ ports }, { target }] = [this.#setup, this.#deps.source];
     const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
@@ -403,12 +405,12 @@ export class PlannerState {
       isSourceUnread: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
-      isSuspended: state.suspension !== undefined,
+      isSuspended: holds.suspension !== undefined,
       // The whole removal of a child waits instead.
-      awaitsPrune: state.awaitsPrune && this.#setup.config.parent?.isRemoved !== true,
+      awaitsPrune: holds.approval.awaitsPrune && this.#setup.config.parent?.isRemoved !== true,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans.filter((each) => each !== undefined)),
       ...describeTarget(target, rules, state.rollouts),
-      ...this.#deps.source.pins.upgradeHold.forPlanner,
+      ...holds.upgrade.forPlanner,
       sourcePaths: { first: content.firstPath ?? path, current: path },
       ...otherStacks.describeForPlan(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback, active),

@@ -10,7 +10,7 @@ import { findLastWrite } from "../../../core/state/inventory/last-write.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { SlowRequests } from "../../runtime/slow-requests.ts";
 import type { WorkQueue } from "../../runtime/work-queue.ts";
-import type { SourceTracker } from "../../source/tracker.ts";
+import type { SourceTracker } from "../../target/tracker.ts";
 
 /** How long to wait before reading an unreachable commit again. No event says that Git is back. */
 const RETRY_MS = 5_000;

@@ -8,9 +8,9 @@ import type { ClusterCache } from "../../cache/cluster-cache.ts";
 import { OwnedLists } from "../../cache/owned-lists.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import { SLOW_REASON, type SlowRequests } from "../../runtime/slow-requests.ts";
-import type { SourceTracker } from "../../source/tracker.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { StateStore } from "../../state/store.ts";
+import type { SourceTracker } from "../../target/tracker.ts";
 import {
   type ClusterQuery,
   dryRun,

@@ -12,8 +12,8 @@ import type { ObservedState } from "../../cache/observed-state.ts";
 import type { FamilyMember } from "../../children/family-member.ts";
 import { memberLabelSelector } from "../../runtime/selections.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import type { SourceTracker } from "../../source/tracker.ts";
 import type { StateStore } from "../../state/store.ts";
+import type { SourceTracker } from "../../target/tracker.ts";
 
 /** The longest wait for the rest of the family to compare their states with their objects. */
 const FAMILY_WAIT_MS = 30_000;

@@ -17,7 +17,7 @@ import { listText } from "../../../core/model/base/text.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
-import { parseRollback, type StoredRollback } from "../../../core/state/records/stored-rollback.ts";
+import { type StoredRollback } from "../../../core/state/holds/stored-rollback.ts";
 import {
   type ChosenRollback,
   chooseRollback,
@@ -114,7 +114,7 @@ export async function chooseRollbackOf(
   const request = {
     stack: name,
     records: readTreeHistory(content),
-    current: parseRollback(content.rollback),
+    current: content.rollback,
     to: command.to,
     allowsDowngrade: command.allowsDowngrade,
     reason: command.reason,

@@ -10,7 +10,7 @@ import { restoreChild } from "../../../core/children/recorded.ts";
 import { findLastingHolds } from "../../../core/report/diff/lasting-holds.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import { listIfAllKept, listKeptForData } from "../../../core/report/history/rollback-result.ts";
-import type { StoredRollback } from "../../../core/state/records/stored-rollback.ts";
+import type { StoredRollback } from "../../../core/state/holds/stored-rollback.ts";
 import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import { rollbackPlanTimeoutMs } from "../../context/overrun.ts";
 import type { InvocationOf } from "../../invocation/invocation.ts";

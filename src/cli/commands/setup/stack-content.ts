@@ -27,7 +27,6 @@ import {
   stateConfigMapId,
 } from "../../../core/state/objects/state-config-map.ts";
 import { findLastGood, parseRollouts } from "../../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../../core/state/records/stored-rollback.ts";
 import { isGoodRollout } from "../../../core/state/status/rollout-record.ts";
 import { checkOutForCluster } from "../../context/checkouts.ts";
 import type { ChildRef } from "../../context/children/declared.ts";
@@ -142,7 +141,7 @@ function findChildWithOwnSource(
 function findRollbackCommit(state: StoredState | undefined): string | undefined {
   const records = parseRollouts(state?.rollouts);
   const lastGood = isGoodRollout(records[0]) ? undefined : findLastGood(records);
-  return parseRollback(state?.rollback)?.to ?? lastGood?.commit;
+  return state?.rollback?.to ?? lastGood?.commit;
 }
 
 async function readContentIfPresent(

@@ -14,12 +14,9 @@ import { countText } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { idOf, refOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
 import { apiVersionOf, objectKey } from "../../../core/model/object/object-id.ts";
+import { formatSwitchRecord } from "../../../core/state/holds/switch-record.ts";
 import { readStoredState, stateConfigMapId } from "../../../core/state/objects/state-config-map.ts";
 import { readStatus } from "../../../core/state/records/stored-status.ts";
-import {
-  formatSwitchRecord,
-  parseSwitchRecord,
-} from "../../../core/state/records/switch-record.ts";
 import { RELEASED } from "../../../core/switch/back.ts";
 import type { Edit } from "../../../core/switch/edits.ts";
 import { fetchRequestOf } from "../../../core/switch/forward.ts";
@@ -81,9 +78,7 @@ export class Session {
         }),
       ),
       isAgentRunning: this.#options.isAgentRunning,
-      records: new Map(
-        states.map(({ name, content }) => [name, parseSwitchRecord(content.switched)]),
-      ),
+      records: new Map(states.map(({ name, content }) => [name, content.switched ?? new Map()])),
       modes: new Map(
         selected
           .map(rootNameOf)

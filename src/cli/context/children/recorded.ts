@@ -14,7 +14,6 @@ import {
   type RecordedChild,
   readRecordedChild,
 } from "../../../core/state/records/child-record.ts";
-import { parseChildrenAhead } from "../../../core/state/records/children-ahead.ts";
 import { checkOutForCluster } from "../checkouts.ts";
 import type { CommandContext } from "../command-context.ts";
 
@@ -61,7 +60,7 @@ export async function addLastValid(
   const render = ref === "" ? undefined : checkOutForCluster(parent, config, context, { ref });
   const applied = await render?.catch(tolerate(SourceError));
   const own = applied?.ok === true ? applied.value.declarations : undefined;
-  const newer = new Set(parseChildrenAhead(childrenAhead)?.newer);
+  const newer = new Set(childrenAhead?.newer);
   const restored = [...(await listChildStates(config, context)).values()]
     .filter((each) => each.parent === parent.name && (!own || newer.has(each.name)))
     .filter(({ name }) => !readable?.children.some((each) => each.name === name))

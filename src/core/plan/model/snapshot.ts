@@ -333,7 +333,7 @@ export interface Snapshot {
   readonly allowsDowngrade?: boolean;
   /** The commit that the stack ran when the agent was last upgraded. */
   readonly upgradedAt?: string | undefined;
-  /** Set from an upgrade of the agent until no object differs any more. See `StoredHold`. */
+  /** Set from an upgrade of the agent until no object differs any more. See `StoredUpgradeHold`. */
   readonly upgrade?:
     | {
         readonly holds: (key: ObjectKey) => boolean;

@@ -1,11 +1,11 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import { objectKey } from "../../model/object/object-id.ts";
-import { findRefused } from "../../state/migration/unfinished-work.ts";
 import {
   coverageOf,
   HELD_KEYS_MAX,
-  type StoredHold,
-} from "../../state/migration/upgrade-record.ts";
+  type StoredUpgradeHold,
+} from "../../state/holds/upgrade-record.ts";
+import { findRefused } from "../../state/migration/unfinished-work.ts";
 import type { StackStatus } from "../../state/status/status-document.ts";
 import { hasUpgradeHold } from "../../state/status/status-predicates.ts";
 import type { ObjectPlan, Plan } from "../model/plan.ts";
@@ -24,13 +24,16 @@ export function listHooks(manifests: readonly Manifest[]): readonly string[] {
   return manifests.flatMap(({ hook, id }) => (hook === undefined ? [] : objectKey(id)));
 }
 
-export function withReleased(hold: StoredHold, keys: Iterable<string>): StoredHold {
+export function withReleased(hold: StoredUpgradeHold, keys: Iterable<string>): StoredUpgradeHold {
   const covers = coverageOf(hold);
   return { ...hold, released: [...hold.released, ...new Set([...keys].filter(covers))] };
 }
 
 /** Limits a hold to the objects that still differ. `undefined` if none does, and each child has its own hold. */
-export function narrowHold(stored: StoredHold, pass: ReviewedPass): StoredHold | undefined {
+export function narrowHold(
+  stored: StoredUpgradeHold,
+  pass: ReviewedPass,
+): StoredUpgradeHold | undefined {
   const { plan, snapshot, status } = pass;
   const hooks = new Set(listHooks(snapshot.desired.manifests));
   const unsettled = new Set(listUnsettled(plan, hooks));
@@ -63,7 +66,7 @@ function listUnsettled({ objects, orphans }: Plan, hooks: ReadonlySet<string>): 
 }
 
 /** The held objects that do not exist yet, and that a released change waits for. */
-function listAwaited(hold: StoredHold, { objects }: Plan): readonly string[] {
+function listAwaited(hold: StoredUpgradeHold, { objects }: Plan): readonly string[] {
   const covers = coverageOf(hold);
   const awaited = new Set<string>(
     objects.flatMap((each) =>

@@ -1,5 +1,5 @@
 import { listCommitsOf } from "../../changes/authors.ts";
-import type { StoredRollback } from "../../state/records/stored-rollback.ts";
+import type { StoredRollback } from "../../state/holds/stored-rollback.ts";
 import { blamedCommit, recordedCommit } from "../../state/status/named-commit.ts";
 import type { RolloutRecord } from "../../state/status/rollout-record.ts";
 import type { StackStatus } from "../../state/status/status-document.ts";

@@ -1,10 +1,10 @@
 import { objectAt, valueAt } from "../../model/object/json.ts";
 import { findReinstallTime } from "../../rollout/hooks/state.ts";
+import { coverageOf, parseUpgrade, type StoredUpgradeHold } from "../holds/upgrade-record.ts";
 import type { StackStatus } from "../status/status-document.ts";
 import { isTipRejected } from "../status/status-predicates.ts";
 import { recordIn, rolloutsIn, type StateData, statusIn } from "./state-data.ts";
 import { findUnfinishedWork } from "./unfinished-work.ts";
-import { coverageOf, parseUpgrade, type StoredHold } from "./upgrade-record.ts";
 
 /**
  * Holds every object that the previous agent had no plan to write, because the new one may render the same commit
@@ -23,7 +23,7 @@ export function withUpgradeHold(data: StateData): StateData {
 }
 
 /** `undefined` if the status does not show what the previous agent was about to write. */
-function findHold(data: StateData): StoredHold | undefined {
+function findHold(data: StateData): StoredUpgradeHold | undefined {
   const { revision = "", hooks = "" } = data;
   const status = statusIn(data);
   // The revision is stored before the first write of its rollout, and the status only afterwards.
@@ -49,11 +49,11 @@ function findHold(data: StateData): StoredHold | undefined {
 function findPinnedInputs(
   { rollback, window }: StackStatus,
   data: StateData,
-): Pick<StoredHold, "inputs"> {
+): Pick<StoredUpgradeHold, "inputs"> {
   return (rollback ?? window) ? { inputs: rolloutsIn(data)[0]?.inputs ?? "" } : {};
 }
 
-function describeChildren({ children }: StackStatus): Pick<StoredHold, "busyChildren"> {
+function describeChildren({ children }: StackStatus): Pick<StoredUpgradeHold, "busyChildren"> {
   if (children === undefined || children.total === 0) return {};
   const names = children.notInSync.flatMap(({ isProgressing, name }) =>
     isProgressing ? name : [],
@@ -61,7 +61,10 @@ function describeChildren({ children }: StackStatus): Pick<StoredHold, "busyChil
   return { busyChildren: names.length < children.progressing ? "all" : names };
 }
 
-function carryForward(earlier: StoredHold, { commit, ...found }: StoredHold): StoredHold {
+function carryForward(
+  earlier: StoredUpgradeHold,
+  { commit, ...found }: StoredUpgradeHold,
+): StoredUpgradeHold {
   const wasHeld = coverageOf(earlier);
   return {
     ...found,

@@ -1,7 +1,7 @@
 import { type JsonObject, numberAt, objectAt, parseJson, textAt } from "../../model/object/json.ts";
+import { parseUpgrade } from "../holds/upgrade-record.ts";
 import { withUpgradeHold } from "./hold.ts";
 import { type StateData, toStateData } from "./state-data.ts";
-import { parseUpgrade } from "./upgrade-record.ts";
 import { toVersion4 } from "./version-4.ts";
 import { toVersion5 } from "./version-5.ts";
 import { toVersion6 } from "./version-6.ts";

@@ -1,8 +1,8 @@
 import { findReachable } from "../../model/base/collections.ts";
 import { isOrdinaryWait } from "../../rollout/messages/prune.ts";
+import { HELD_KEYS_MAX, type StoredUpgradeHold } from "../holds/upgrade-record.ts";
 import type { OrphanStatus, StackStatus } from "../status/status-document.ts";
 import { isAwaitingApply } from "../status/status-predicates.ts";
-import { HELD_KEYS_MAX, type StoredHold } from "./upgrade-record.ts";
 
 /**
  * What a stack had left to do when its status was stored. `undefined` if the status does not show that, or if so much
@@ -10,7 +10,7 @@ import { HELD_KEYS_MAX, type StoredHold } from "./upgrade-record.ts";
  */
 export function findUnfinishedWork(
   status: StackStatus,
-): Pick<StoredHold, "released" | "refused" | "done"> | undefined {
+): Pick<StoredUpgradeHold, "released" | "refused" | "done"> | undefined {
   const { objects, orphans, refusals, rollout } = status;
   // A status that is too large is stored without its objects.
   if (objects.length === 0 && rollout === "incomplete" && status.children === undefined) {

@@ -1,8 +1,8 @@
 import { z } from "zod";
 import { numberAt } from "../../model/object/json.ts";
+import { FULL_HOLD, type StoredUpgradeHold } from "../holds/upgrade-record.ts";
 import { withEditLog } from "./edit-log.ts";
 import { recordIn, type StateData } from "./state-data.ts";
-import { FULL_HOLD, type StoredHold } from "./upgrade-record.ts";
 
 const keys = z.array(z.string()).default([]);
 
@@ -44,7 +44,7 @@ function convertHold({
   hold,
   mayMove,
   waiting,
-}: z.output<typeof earlierSchema> = {}): StoredHold | undefined {
+}: z.output<typeof earlierSchema> = {}): StoredUpgradeHold | undefined {
   if (hold === undefined || hold.isReleased === true) {
     if (waiting !== undefined) return FULL_HOLD;
     return mayMove ? { ...FULL_HOLD, only: [] } : undefined;

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { type JsonObject, parseJson } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
+import { parseRollback, storedRollbackSchema } from "../holds/stored-rollback.ts";
 import { leaseRef, type StoredState } from "./state-config-map.ts";
 
 const ANNOTATION = "lockstep.dev/controls";
@@ -33,15 +34,16 @@ export function controlsRef(stateId: ObjectId): ObjectRef {
 /** Empty if the stack is neither suspended nor rolled back. */
 export function formatControls(state: Controls): string {
   const { suspension, suspendedWith, keptRollbacks, answeredRollback } = state;
-  const rollback = state.rollback === "" ? undefined : state.rollback;
+  const rollback = state.rollback && JSON.stringify(storedRollbackSchema.parse(state.rollback));
   if (!(suspension ?? rollback) && !suspendedWith?.length && !keptRollbacks?.length) return "";
   const controls = { suspension, suspendedWith, rollback, keptRollbacks, answeredRollback };
-  // The schema fixes the order of the keys, so that equal controls have equal texts.
+  // The schemas fix the order of the keys, so that equal controls have equal texts.
   return JSON.stringify(controlsSchema.parse(controls));
 }
 
 export function parseControls(text: string): Controls | undefined {
-  return text === "" ? undefined : controlsSchema.safeParse(parseJson(text)).data;
+  const copy = text === "" ? undefined : controlsSchema.safeParse(parseJson(text)).data;
+  return copy && { ...copy, rollback: parseRollback(copy.rollback) };
 }
 
 export function controlsTextOf(lease: JsonObject): string {

@@ -11,7 +11,6 @@ const QUOTING_KEYS = [
   "rollouts",
   "childRollouts",
   "observedRollouts",
-  "rollback",
   "failure",
   "hotfixes",
   "notified",
@@ -19,7 +18,11 @@ const QUOTING_KEYS = [
 
 /** The state as it is written to the ConfigMap. */
 export function maskStoredState(state: StoredState, mask: OutputMask): StoredState {
-  const masked = { ...state, suspension: state.suspension && mask.apply(state.suspension) };
+  const masked = {
+    ...state,
+    suspension: state.suspension && mask.apply(state.suspension),
+    rollback: state.rollback && mask.apply(state.rollback),
+  };
   return QUOTING_KEYS.reduce<StoredState>((each, key) => {
     const text = state[key];
     return text === undefined ? each : { ...each, [key]: mask.apply(text) };

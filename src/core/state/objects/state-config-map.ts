@@ -6,6 +6,8 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import { type ObjectId, type ObjectRef, parseObjectId } from "../../model/object/object-id.ts";
 import { isHookStateIntact } from "../../rollout/hooks/state.ts";
+import type { StoredHolds } from "../holds/stored-holds.ts";
+import { HOLD_FIELDS } from "../holds/stored-holds.ts";
 import { APPLY_SET_KEYS, type ApplySetScope, isWithinScope } from "../inventory/apply-set.ts";
 import { migrateState, STATE_VERSION } from "../migration/state.ts";
 import {
@@ -14,10 +16,10 @@ import {
   type ChildRecord,
   readRecordedChild,
 } from "../records/child-record.ts";
+import type { StoredFields } from "../records/state-codecs.ts";
 import {
   areJobResults,
   type Codec,
-  type Damage,
   jobResults,
   optionalList,
   optionalText,
@@ -27,12 +29,11 @@ import {
   textOf,
 } from "../records/state-codecs.ts";
 import { areHotfixesIntact } from "../records/stored-hotfixes.ts";
-import { parseRollback } from "../records/stored-rollback.ts";
 import { isSameStatusText } from "../records/stored-status.ts";
 import { fitIntoBudget } from "./state-budget.ts";
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
-export interface StoredState {
+export interface StoredState extends StoredHolds {
   readonly scope: ApplySetScope;
   /** The last good revision; empty before the first. */
   readonly revision: string;
@@ -52,25 +53,6 @@ export interface StoredState {
   readonly earlierConfirmedPrune?: string | undefined;
   /** The orphans that stay confirmed at later revisions (`listConfirmedOrphans`). */
   readonly confirmedOrphans?: readonly string[] | undefined;
-  /**
-   * For a manually synced stack, the commit that `lockstep sync` asked the leader to apply. It is
-   * cleared when that sync ends.
-   */
-  readonly requestedSync?: string | undefined;
-  /** Equals `requestedSync` if that sync may also prune a manual Application. */
-  readonly requestedPrune?: string | undefined;
-  /** A sync request that a confirmation of its prunes brings back (`parsePausedSync`). */
-  readonly pausedSync?: string | undefined;
-  /** The revision whose declarations the children get, while newer ones are held (`parseHeldDeclarations`). */
-  readonly heldDeclarations?: string | undefined;
-  /** The `contentKey` of each stack that `requestedSync` covers. Later commits with that content are covered too. */
-  readonly approvedContent?: readonly string[] | undefined;
-  /** Set while the stack is suspended. */
-  readonly suspension: Suspension | undefined;
-  /** For a top-level stack: who deploys the stacks of its family (`parseSwitchRecord`). */
-  readonly switched?: string | undefined;
-  /** The former parents and names of a child that were suspended when it moved, and still are. */
-  readonly suspendedWith?: readonly string[] | undefined;
   /** See `RecordedChild.keptBecause`. */
   readonly keptBecause?: string | undefined;
   /** The parent under which a child's pruning is off. After a move, it stays until no orphan is left. */
@@ -140,20 +122,8 @@ export interface StoredState {
   readonly podChanges?: string | undefined;
   /** The newest rollout that the report branch has (`reportedRolloutsMarkerOf`). */
   readonly reportedRollouts?: string | undefined;
-  /** Set while the stack is rolled back (`parseRollback`). */
-  readonly rollback?: string | undefined;
-  /** For a child, the last rollback of its parent that it has acted on (`rollbackKeyOf`). */
-  readonly answeredRollback?: string | undefined;
-  /** For a parent, the start times of its rollbacks that Git has ended, and that children still keep. */
-  readonly keptRollbacks?: readonly string[] | undefined;
-  /** For a parent, set while its children follow commits that it does not run (`parseChildrenAhead`). */
-  readonly childrenAhead?: string | undefined;
-  /** For a parent that a window holds, the children that a trailer has released, as `name=commit`. */
-  readonly releasedChildren?: readonly string[] | undefined;
   /** For an artifact's range, the tags of `revision` and of the tip (`ArtifactTags`). */
   readonly artifactTags?: readonly string[] | undefined;
-  /** For a renamed child, the rollback of its former name that it last copied (`markRollback`). */
-  readonly copiedRollback?: string | undefined;
   /** What `onFailure` has done about the last failed rollout. */
   readonly failure?: string | undefined;
   /** The stack's hot-fixes (`parseHotfixes`). */
@@ -166,8 +136,6 @@ export interface StoredState {
   readonly actions?: string | undefined;
   /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
-  /** What an upgrade of the agent holds (`parseUpgrade`). */
-  readonly upgrade?: string | undefined;
   /** The unlisted repositories for which a tenant keeps its credentials (`parseLogins`). */
   readonly logins?: string | undefined;
   /** Set if the stack may run a release whose Helm tests have not run. They then wait for its next change. */
@@ -175,24 +143,6 @@ export interface StoredState {
   /** When the stack's generated values were first planned (`findRenewalTime`). */
   readonly renewsSinceMs?: string | undefined;
 }
-
-/** The maximum length of the reason for a suspension. */
-const REASON_MAX = 1_000;
-
-/** The keys of a suspension. They may have been written by another process, or by hand. */
-const SUSPENSION_KEYS: Codec<Suspension | undefined> = {
-  read(live) {
-    const since = textOf(live, "suspendedSince");
-    if (since === "") return undefined;
-    const reason = textOf(live, "suspendedReason").slice(0, REASON_MAX);
-    return { reason, until: textOf(live, "suspendedUntil"), since };
-  },
-  write(suspension) {
-    if (suspension === undefined) return {};
-    const { since, until, reason } = suspension;
-    return { suspendedSince: since, suspendedUntil: until, suspendedReason: reason };
-  },
-};
 
 /** The child's parent and root are labels, which `renderStateConfigMap` adds. */
 const CHILD_KEYS: Codec<ChildRecord | undefined> = {
@@ -208,137 +158,102 @@ const CHILD_KEYS: Codec<ChildRecord | undefined> = {
 type Field = Exclude<keyof StoredState, "scope">;
 
 /** How each field is stored, and what damage to it means. A new field needs only a row here, and one in `state-budget.ts` if it may give way. */
-const FIELDS: { readonly [Name in Field]: Codec<StoredState[Name]> & { readonly damage: Damage } } =
-  {
-    // A commit that Git does not have fails the history check.
-    revision: { ...requiredText("revision"), damage: "tolerated" },
-    status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
-    // Another name stops the stack, and another repository is searched for its commits.
-    cluster: { ...optionalText("cluster"), damage: "tolerated" },
-    repository: { ...optionalText("repository"), damage: "tolerated" },
-    // A damaged permission permits nothing.
-    confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
-    confirmedAt: { ...optionalText("confirmedAt"), damage: "tolerated" },
-    earlierConfirmedPrune: { ...optionalText("earlierConfirmedPrune"), damage: "tolerated" },
-    confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
-    requestedSync: { ...optionalText("requestedSync"), damage: "tolerated" },
-    approvedContent: { ...optionalList("approvedContent"), damage: "tolerated" },
-    requestedPrune: { ...optionalText("requestedPrune"), damage: "tolerated" },
-    pausedSync: { ...optionalText("pausedSync"), damage: "tolerated" },
-    // Damaged text keeps the children as they are.
-    heldDeclarations: { ...optionalText("heldDeclarations"), damage: "tolerated" },
-    // Any start time suspends the stack, and an invalid end time never comes.
-    suspension: { ...SUSPENSION_KEYS, damage: "tolerated" },
-    // An unknown value leaves its stack with the other tool.
-    switched: { ...optionalText("switched"), damage: "tolerated" },
-    // A name without a state ConfigMap suspends nothing, and any text keeps the objects.
-    suspendedWith: { ...optionalList("suspendedWith"), damage: "tolerated" },
-    keptBecause: { ...optionalText("keptBecause"), damage: "tolerated" },
-    pruneOffUnder: { ...optionalText("pruneOffUnder"), damage: "tolerated" },
-    endedJobs: {
-      ...jobResults("endedJobs"),
-      damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+const FIELDS: StoredFields<Omit<StoredState, "scope">> = {
+  ...HOLD_FIELDS,
+  // A commit that Git does not have fails the history check.
+  revision: { ...requiredText("revision"), damage: "tolerated" },
+  status: { ...requiredText("status.json"), isSame: isSameStatusText, damage: "tolerated" },
+  // Another name stops the stack, and another repository is searched for its commits.
+  cluster: { ...optionalText("cluster"), damage: "tolerated" },
+  repository: { ...optionalText("repository"), damage: "tolerated" },
+  // A damaged permission permits nothing.
+  confirmedPrune: { ...text("confirmedPrune"), damage: "tolerated" },
+  confirmedAt: { ...optionalText("confirmedAt"), damage: "tolerated" },
+  earlierConfirmedPrune: { ...optionalText("earlierConfirmedPrune"), damage: "tolerated" },
+  confirmedOrphans: { ...optionalList("confirmedOrphans"), damage: "tolerated" },
+  // Any text keeps the objects.
+  keptBecause: { ...optionalText("keptBecause"), damage: "tolerated" },
+  pruneOffUnder: { ...optionalText("pruneOffUnder"), damage: "tolerated" },
+  endedJobs: {
+    ...jobResults("endedJobs"),
+    damage: { key: "endedJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+  },
+  undoneJobs: {
+    ...jobResults("undoneJobs"),
+    damage: { key: "undoneJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+  },
+  hooks: {
+    ...text("hooks"),
+    damage: {
+      key: "hooks",
+      isIntact: isHookStateIntact,
+      risk: "may run finished hooks again",
     },
-    undoneJobs: {
-      ...jobResults("undoneJobs"),
-      damage: { key: "undoneJobs", isIntact: areJobResults, risk: "may run finished Jobs again" },
+  },
+  // The hooks themselves come from the stored revision, and an unknown stage runs none.
+  deleteHooks: { ...optionalList("deleteHooks"), damage: "tolerated" },
+  removalStage: { ...optionalText("removalStage"), damage: "tolerated" },
+  // Without the running tag, the stack follows the highest one.
+  artifactTags: { ...optionalList("artifactTags"), damage: "tolerated" },
+  // Each child still has its own rollouts.
+  childRollouts: { ...optionalText("childRollouts"), damage: "tolerated" },
+  hotfixes: {
+    ...optionalText("hotfixes"),
+    damage: { key: "hotfixes", isIntact: areHotfixesIntact, risk: "ends every hot-fix" },
+  },
+  keptSecrets: {
+    ...optionalList("keptSecrets"),
+    damage: {
+      key: "keptSecrets",
+      isIntact: (list) => splitList(list).every((key) => parseObjectId(key) !== undefined),
+      risk: "may prune the passwords of data that is kept",
     },
-    hooks: {
-      ...text("hooks"),
-      damage: {
-        key: "hooks",
-        isIntact: isHookStateIntact,
-        risk: "may run finished hooks again",
-      },
-    },
-    // The hooks themselves come from the stored revision, and an unknown stage runs none.
-    deleteHooks: { ...optionalList("deleteHooks"), damage: "tolerated" },
-    removalStage: { ...optionalText("removalStage"), damage: "tolerated" },
-    rollback: {
-      ...optionalText("rollback"),
-      damage: {
-        key: "rollback",
-        isIntact: (rollback) => parseRollback(rollback) !== undefined,
-        risk: "ends the rollback",
-      },
-    },
-    keptRollbacks: {
-      ...optionalList("keptRollbacks"),
-      damage: {
-        key: "keptRollbacks",
-        isIntact: (list) => splitList(list).every((since) => !Number.isNaN(Date.parse(since))),
-        risk: "ends the rollbacks of children",
-      },
-    },
-    // The child then answers again, and any text keeps the children at the newest commit.
-    answeredRollback: { ...optionalText("answeredRollback"), damage: "tolerated" },
-    childrenAhead: { ...optionalText("childrenAhead"), damage: "tolerated" },
-    // A child whose commit cannot be read gets the declaration in the parent's revision.
-    releasedChildren: { ...optionalList("releasedChildren"), damage: "tolerated" },
-    // Without the running tag, the stack follows the highest one.
-    artifactTags: { ...optionalList("artifactTags"), damage: "tolerated" },
-    // Each child still has its own rollouts.
-    childRollouts: { ...optionalText("childRollouts"), damage: "tolerated" },
-    hotfixes: {
-      ...optionalText("hotfixes"),
-      damage: { key: "hotfixes", isIntact: areHotfixesIntact, risk: "ends every hot-fix" },
-    },
-    keptSecrets: {
-      ...optionalList("keptSecrets"),
-      damage: {
-        key: "keptSecrets",
-        isIntact: (list) => splitList(list).every((key) => parseObjectId(key) !== undefined),
-        risk: "may prune the passwords of data that is kept",
-      },
-    },
-    // These are compared with the current settings, and a difference makes the stack more careful.
-    child: { ...CHILD_KEYS, damage: "tolerated" },
-    target: { ...optionalText("target"), damage: "tolerated" },
-    firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
-    // Without these, what an upgrade holds is applied, and a tenant needs its repositories listed.
-    upgrade: { ...optionalText("upgrade"), damage: "tolerated" },
-    logins: { ...optionalText("logins"), damage: "tolerated" },
-    // A test then runs, or a certificate is renewed later.
-    untested: { ...optionalText("untested"), damage: "tolerated" },
-    renewsSinceMs: { ...optionalText("renewsSinceMs"), damage: "tolerated" },
-    // Any text holds the stack until it runs its tip.
-    restoredAt: { ...optionalText("restoredAt"), damage: "tolerated" },
-    newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
-    // Without a valid mark, the stack keeps its own rollback.
-    copiedRollback: { ...optionalText("copiedRollback"), damage: "tolerated" },
-    // Each write is announced again, and a damaged line is withdrawn like any other.
-    announced: { ...optionalText("announced"), damage: "tolerated" },
-    // A forgotten orphan is left in place.
-    unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
-    // The inputs Secret and the live objects also show the release.
-    release: { ...text("release"), damage: "tolerated" },
-    // The next report that is read takes the place of a forgotten one.
-    waveReports: { ...optionalList("waveReports"), damage: "tolerated" },
-    // Forgotten records are left in place.
-    helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
-    // The Secret is read again at the next withheld edit.
-    withheldEdits: { ...optionalText("withheldEdits"), damage: "tolerated" },
-    // It is built again from the live objects.
-    volumes: { ...optionalText("volumes"), damage: "tolerated" },
-    // These are built again from the rollouts.
-    images: { ...optionalText("images"), damage: "tolerated" },
-    changes: { ...optionalText("changes"), damage: "tolerated" },
-    // A caller then waits only for the callees that are not applied yet.
-    podChanges: { ...optionalText("podChanges"), damage: "tolerated" },
-    // The pods are then taken to have the content that their workload's marks name.
-    reads: { ...optionalText("reads"), damage: "tolerated" },
-    // Losing these costs a dry run, a count, an entry of the history or a repeated message.
-    receipts: { ...text("receipts"), damage: "tolerated" },
-    fights: { ...text("fights"), damage: "tolerated" },
-    restarts: { ...text("restarts"), damage: "tolerated" },
-    edits: { ...text("edits"), damage: "tolerated" },
-    rollouts: { ...optionalText("rollouts"), damage: "tolerated" },
-    observedRollouts: { ...optionalText("observedRollouts"), damage: "tolerated" },
-    reportedRollouts: { ...optionalText("reportedRollouts"), damage: "tolerated" },
-    failure: { ...optionalText("failure"), damage: "tolerated" },
-    actions: { ...optionalText("actions"), damage: "tolerated" },
-    notified: { ...optionalText("notified"), damage: "tolerated" },
-  };
+  },
+  // These are compared with the current settings, and a difference makes the stack more careful.
+  child: { ...CHILD_KEYS, damage: "tolerated" },
+  target: { ...optionalText("target"), damage: "tolerated" },
+  firstPath: { ...optionalText("firstPath"), damage: "tolerated" },
+  // Without it, a tenant needs its repositories listed.
+  logins: { ...optionalText("logins"), damage: "tolerated" },
+  // A test then runs, or a certificate is renewed later.
+  untested: { ...optionalText("untested"), damage: "tolerated" },
+  renewsSinceMs: { ...optionalText("renewsSinceMs"), damage: "tolerated" },
+  // Any text holds the stack until it runs its tip.
+  restoredAt: { ...optionalText("restoredAt"), damage: "tolerated" },
+  newerCommit: { ...optionalText("newerCommit"), damage: "tolerated" },
+  // Each write is announced again, and a damaged line is withdrawn like any other.
+  announced: { ...optionalText("announced"), damage: "tolerated" },
+  // A forgotten orphan is left in place.
+  unlisted: { ...optionalList("unlisted"), damage: "tolerated" },
+  // The inputs Secret and the live objects also show the release.
+  release: { ...text("release"), damage: "tolerated" },
+  // The next report that is read takes the place of a forgotten one.
+  waveReports: { ...optionalList("waveReports"), damage: "tolerated" },
+  // Forgotten records are left in place.
+  helmRecords: { ...optionalList("helmRecords"), damage: "tolerated" },
+  // The Secret is read again at the next withheld edit.
+  withheldEdits: { ...optionalText("withheldEdits"), damage: "tolerated" },
+  // It is built again from the live objects.
+  volumes: { ...optionalText("volumes"), damage: "tolerated" },
+  // These are built again from the rollouts.
+  images: { ...optionalText("images"), damage: "tolerated" },
+  changes: { ...optionalText("changes"), damage: "tolerated" },
+  // A caller then waits only for the callees that are not applied yet.
+  podChanges: { ...optionalText("podChanges"), damage: "tolerated" },
+  // The pods are then taken to have the content that their workload's marks name.
+  reads: { ...optionalText("reads"), damage: "tolerated" },
+  // Losing these costs a dry run, a count, an entry of the history or a repeated message.
+  receipts: { ...text("receipts"), damage: "tolerated" },
+  fights: { ...text("fights"), damage: "tolerated" },
+  restarts: { ...text("restarts"), damage: "tolerated" },
+  edits: { ...text("edits"), damage: "tolerated" },
+  rollouts: { ...optionalText("rollouts"), damage: "tolerated" },
+  observedRollouts: { ...optionalText("observedRollouts"), damage: "tolerated" },
+  reportedRollouts: { ...optionalText("reportedRollouts"), damage: "tolerated" },
+  failure: { ...optionalText("failure"), damage: "tolerated" },
+  actions: { ...optionalText("actions"), damage: "tolerated" },
+  notified: { ...optionalText("notified"), damage: "tolerated" },
+};
 
 const FIELD_NAMES = Object.keys(FIELDS).filter((name): name is Field => name in FIELDS);
 
@@ -479,33 +394,6 @@ export const PRUNE_TRAILER = "Lockstep-Confirm-Prune";
 /** Whether a commit message confirms a prune above the limit. */
 export function confirmsPrune(message: string, stack: string): boolean {
   return hasTrailer(message, PRUNE_TRAILER, stack);
-}
-
-/** While a stack is suspended, Lockstep observes its objects but does not write them. */
-export interface Suspension {
-  readonly reason: string;
-  /** RFC 3339. It is empty if the suspension lasts until the stack is resumed. */
-  readonly until: string;
-  /** RFC 3339: when it was suspended. */
-  readonly since: string;
-}
-
-/** Whether the first suspension is over while the second still lasts. */
-export function endsBefore(
-  first: Pick<Suspension, "until">,
-  second: Pick<Suspension, "until">,
-): boolean {
-  const secondEndMs = Date.parse(second.until);
-  return Date.parse(first.until) < (Number.isNaN(secondEndMs) ? Infinity : secondEndMs);
-}
-
-/** The suspension unless it has expired. One without a valid end time does not expire. */
-export function activeSuspension(
-  content: StoredState | undefined,
-  nowMs: number,
-): Suspension | undefined {
-  const suspension = content?.suspension;
-  return Date.parse(suspension?.until ?? "") <= nowMs ? undefined : suspension;
 }
 
 /**

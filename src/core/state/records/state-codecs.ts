@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import type { JobResult } from "../../model/object/job-result.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 
@@ -24,6 +25,11 @@ export interface Codec<Value> {
   readonly isSame?: (a: Value, b: Value) => boolean;
 }
 
+/** How each field of `State` is stored. */
+export type StoredFields<State> = {
+  readonly [Name in keyof State & string]: Codec<State[Name]> & { readonly damage: Damage };
+};
+
 export function textOf(live: JsonObject, key: string): string {
   return textAt(live, "data", key) ?? "";
 }
@@ -45,6 +51,22 @@ export function requiredText(key: string): Codec<string> {
 export function optionalText(key: string): Codec<string | undefined> {
   const { read, write } = text(key);
   return { read: (live) => read(live) || undefined, write: (value) => write(value ?? "") };
+}
+
+/** A value with a text form, by default JSON. The order of its keys makes no difference. */
+export function parsedText<Value>(
+  key: string,
+  parse: (text: string) => Value | undefined,
+  format: (value: Value) => string = JSON.stringify,
+): Codec<Value | undefined> {
+  function normalize(value: Value | undefined): Value | undefined {
+    return value === undefined ? undefined : parse(format(value));
+  }
+  return {
+    read: (live) => (textOf(live, key) === "" ? undefined : parse(textOf(live, key))),
+    write: (value) => text(key).write(value === undefined ? "" : format(value)),
+    isSame: (a, b) => a === b || dequal(normalize(a), normalize(b)),
+  };
 }
 
 /** A comma-separated list. An empty list is stored, unlike `undefined`. */

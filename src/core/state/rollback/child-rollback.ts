@@ -1,5 +1,5 @@
+import type { StoredRollback } from "../holds/stored-rollback.ts";
 import { findLastGood } from "../records/rollout-history.ts";
-import type { StoredRollback } from "../records/stored-rollback.ts";
 import { findMigration, isGoodRollout, type RolloutRecord } from "../status/rollout-record.ts";
 
 /** The rollouts of a parent that its rollback undoes, newest first, and the one that it returns to. */

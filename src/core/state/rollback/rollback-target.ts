@@ -1,9 +1,9 @@
 import { dequal } from "dequal";
 import { quoted, shortCommit } from "../../model/base/text.ts";
 import { formatTime } from "../../model/base/time.ts";
+import { type StoredRollback } from "../holds/stored-rollback.ts";
 import type { StoredState } from "../objects/state-config-map.ts";
 import { findLastGood, type Revision } from "../records/rollout-history.ts";
-import { parseRollback, type StoredRollback } from "../records/stored-rollback.ts";
 import { nameRollout, recordedCommit } from "../status/named-commit.ts";
 import {
   changedSecretsField,
@@ -181,11 +181,11 @@ export function storeRollback(
   records: readonly RolloutRecord[],
   state: Pick<StoredState, "keptRollbacks" | "rollback">,
 ): Pick<StoredState, "keptRollbacks" | "rollback"> {
-  const { since = "" } = parseRollback(state.rollback) ?? {};
+  const { since = "" } = state.rollback ?? {};
   const { start = "" } = records[indexOfRollout(records, rollback.span?.to)] ?? {};
   const isKept = since !== rollback.since && Date.parse(since) <= Date.parse(start);
   return {
-    rollback: JSON.stringify(rollback),
+    rollback,
     ...(isKept && { keptRollbacks: [...(state.keptRollbacks ?? []), since] }),
   };
 }

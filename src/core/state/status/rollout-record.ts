@@ -158,3 +158,9 @@ export function changedSecretsField(rollouts: readonly Pick<RolloutRecord, "secr
   const ids = new Set(rollouts.flatMap(({ secrets = [] }) => secrets));
   return ids.size === 0 ? {} : { secrets: [...ids].slice(0, SECRETS_MAX) };
 }
+
+/** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
+export interface CommitWithInputs {
+  readonly commit: string;
+  readonly inputs?: string | undefined;
+}

@@ -1,11 +1,11 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import {
   parseRollback,
   rollbackKeyOf,
   type StoredRollback,
-} from "../../../../src/core/state/records/stored-rollback.ts";
+} from "../../../../src/core/state/holds/stored-rollback.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { keyOfObject, stateKeyOf } from "./cluster.ts";
 import { CHILDREN, type FamilyCommit, type Member, memberOf } from "./history.ts";

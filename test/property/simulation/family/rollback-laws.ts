@@ -1,11 +1,11 @@
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectKey } from "../../../../src/core/model/object/object-id.ts";
-import { parseChildrenAhead } from "../../../../src/core/state/records/children-ahead.ts";
-import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
+import { parseChildrenAhead } from "../../../../src/core/state/holds/children-ahead.ts";
 import {
   parseRollback,
   type StoredRollback,
-} from "../../../../src/core/state/records/stored-rollback.ts";
+} from "../../../../src/core/state/holds/stored-rollback.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { isGoodRollout } from "../../../../src/core/state/status/rollout-record.ts";
 import { keyOfObject, releaseNumberOf, stateKeyOf } from "./cluster.ts";
 import {

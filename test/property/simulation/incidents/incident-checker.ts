@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../../../src/core/model/base/control-keys.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { StoredRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import type { StoredRollback } from "../../../../src/core/state/holds/stored-rollback.ts";
 import type { RolloutRecord } from "../../../../src/core/state/status/rollout-record.ts";
 import type { Commit } from "../commit.ts";
 import { configText, readSpec, revisionText } from "../desired-spec.ts";

@@ -2,7 +2,7 @@ import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { isJsonEqual } from "../../../../src/core/model/object/json.ts";
 import { isTerminating, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import type { StoredRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import type { StoredRollback } from "../../../../src/core/state/holds/stored-rollback.ts";
 import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { type Commit, editConfig } from "../commit.ts";

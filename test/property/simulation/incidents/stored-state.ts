@@ -1,11 +1,11 @@
 import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
-import { stateConfigMapId } from "../../../../src/core/state/objects/state-config-map.ts";
-import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import {
   parseRollback,
   type StoredRollback,
-} from "../../../../src/core/state/records/stored-rollback.ts";
+} from "../../../../src/core/state/holds/stored-rollback.ts";
+import { stateConfigMapId } from "../../../../src/core/state/objects/state-config-map.ts";
+import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import type { RolloutRecord } from "../../../../src/core/state/status/rollout-record.ts";
 import type { SimServer } from "../sim-server.ts";
 

@@ -1,7 +1,6 @@
 import { dequal } from "dequal";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { readStoredState } from "../../../../src/core/state/objects/state-config-map.ts";
-import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
 import { readStatus } from "../../../../src/core/state/records/stored-status.ts";
 import {
   chooseRollback,
@@ -86,7 +85,7 @@ export class User {
     const choice = chooseRollback({
       stack,
       records,
-      current: parseRollback(state.rollback),
+      current: state.rollback,
       reason: "",
       nowMs: world.clock.now(),
       comparesContent: stack !== "prod",
@@ -102,9 +101,9 @@ export class User {
       return world.note(`${text} is called off, because it would undo more`);
     }
     world.note(text);
-    const { keptRollbacks, rollback = "" } = storeRollback(choice.rollback, records, state);
+    const { keptRollbacks, rollback } = storeRollback(choice.rollback, records, state);
     world.changeState(stack, {
-      rollback,
+      rollback: JSON.stringify(rollback),
       ...(keptRollbacks && { keptRollbacks: keptRollbacks.join() }),
     });
   }

@@ -3,7 +3,7 @@ import { checkRollback } from "../../../../src/agent/operations/rollback.ts";
 import { resume } from "../../../../src/cli/commands/suspend.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import { parseRollback } from "../../../../src/core/state/holds/stored-rollback.ts";
 import {
   chooseRollback,
   storeRollback,
@@ -75,13 +75,9 @@ async function runTeams(files = {}) {
         nowMs: agent.clock.now(),
       });
       assert(choice.kind === "chosen");
-      const { keptRollbacks, rollback = "" } = storeRollback(
-        choice.rollback,
-        records,
-        stateOf(stack),
-      );
+      const { keptRollbacks, rollback } = storeRollback(choice.rollback, records, stateOf(stack));
       await agent.editState(stack, {
-        rollback,
+        rollback: JSON.stringify(rollback),
         ...(keptRollbacks && { keptRollbacks: keptRollbacks.join() }),
       });
       const progress = checkRollback(agent.stackOf(stack), choice.rollback);

@@ -133,7 +133,10 @@ describe("a folder that shares the stack of a chart keeps its place among the so
     );
     await agent.clock.advance(30_000);
     expect(agent.values().slice(0, 2)).toEqual(["extra", "default"]);
-    expect(names.map((name) => agent.registry.get(name)?.state.awaitsSync)).toEqual([true, true]);
+    expect(names.map((name) => agent.registry.get(name)?.holds.has("approval"))).toEqual([
+      true,
+      true,
+    ]);
   });
 
   test("and an object passes to the later folder and back without being deleted", async () => {

@@ -185,7 +185,7 @@ test("a suspended stack is not rolled back", async () => {
   await agent.push(FAILING_CHANGE);
   await suspendStack(agent.stackOf("prod"), { reason: "freeze", until: "" });
   await agent.clock.advance(120_000);
-  expect(agent.stackOf("web")?.state.current?.content.rollback ?? "").toBe("");
+  expect(agent.stackOf("web")?.state.current?.content.rollback).toBeUndefined();
 });
 
 test("a declaration that turns the rollback off still gets the pull request", async () => {

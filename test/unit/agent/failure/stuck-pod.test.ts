@@ -7,7 +7,7 @@ import { formatTime } from "../../../../src/core/model/base/time.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { generationOf } from "../../../../src/core/model/object/live-object.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import { parseRollback } from "../../../../src/core/state/holds/stored-rollback.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";

@@ -7,7 +7,7 @@ import {
   summarizeChildren,
   withChildren,
 } from "../../../../src/core/report/status/children.ts";
-import { parseRollback } from "../../../../src/core/state/records/stored-rollback.ts";
+import { parseRollback } from "../../../../src/core/state/holds/stored-rollback.ts";
 import { readStatus, renderStatusText } from "../../../../src/core/state/records/stored-status.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";

@@ -96,7 +96,7 @@ describe("a state ConfigMap that has not been read", () => {
     await suspendStack(fake.reconciler, { reason: "look", until: "" });
     // This happens after a write conflict in the middle of a pass.
     fake.reconciler.state.invalidate();
-    expect(fake.reconciler.state.allowsWrites).toBe(false);
+    expect(fake.reconciler.holds.allowsWrites).toBe(false);
     await fake.reconciler.executor.execute(
       plan,
       { scope: index.scope, stacks: fake.reconciler.setup.stacks.current },
@@ -142,7 +142,7 @@ describe("watch updates of the state ConfigMap", () => {
     };
     cluster.put(foreign);
     reconciler.state.onWatchUpdate(foreign);
-    expect(reconciler.state.allowsWrites).toBe(false);
+    expect(reconciler.holds.allowsWrites).toBe(false);
     await expect(reconciler.state.read()).rejects.toMatchObject({ code: "not-ours" });
   });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { childStateOf, summarizeChildren } from "../../../../src/core/report/status/children.ts";
-import { isLeftToTool } from "../../../../src/core/state/records/switch-record.ts";
+import { isLeftToTool } from "../../../../src/core/state/holds/switch-record.ts";
 import { nextStepBack } from "../../../../src/core/switch/back.ts";
 import { nextStepForward } from "../../../../src/core/switch/forward.ts";
 import { findObstaclesBack, findObstaclesForward } from "../../../../src/core/switch/obstacles.ts";

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { findAllowedWrites, findNextLookTime } from "../../../../src/core/target/holds.ts";
 import { findRolloutBefore } from "../../../../src/core/target/inheritance.ts";
 import {
   findEntry,
@@ -10,27 +11,31 @@ import { chooseTarget } from "../../../../src/core/target/target.ts";
 
 const [OLD, NEW] = [{ commit: "old" }, { commit: "new" }];
 const ROLLBACK = { to: "old", from: "new", since: "2026-01-03", reason: "" };
-const PINNED = { at: OLD, revision: OLD };
 const WINDOW = { opensAt: "", mayOverride: true };
-const HELD = { kind: "held", begunRollout: OLD, difference: new Set(["web"]), status: WINDOW };
+const HELD = { cause: "window", at: OLD, difference: new Set(["web"]), status: WINDOW };
 
-/** A stack that runs its valid tip, with every need answered. */
+/** A stack that runs its valid tip. */
 function choose(changes = {}) {
   return chooseTarget({
     stack: { name: "web", parent: { name: "prod", sharesCommit: true } },
     newest: NEW,
     isNewestTip: true,
-    isSuspended: false,
-    rollback: undefined,
+    holds: [],
     rollouts: [],
     parent: undefined,
-    window: { kind: "open" },
+    windows: "open",
+    isActivated: true,
     tip: { commit: "new", state: "valid" },
     hasRollbackChanged: false,
     awaitsParentCommit: false,
     isChartProvisional: false,
     ...changes,
   });
+}
+
+function rolledBack(rollback) {
+  const at = { commit: rollback.to };
+  return { holds: [{ cause: "rollback", rollback, at }], pinned: at };
 }
 
 function lastGood(state, commit = "newer") {
@@ -40,7 +45,7 @@ function lastGood(state, commit = "newer") {
 // Each result is: kind, revision, state, writes and freshness.
 test.each([
   ["a valid tip", {}, "tip new reached all newest"],
-  ["a suspension", { isSuspended: true }, "tip new reached none newest"],
+  ["a suspension", { holds: [{ cause: "suspension" }] }, "tip new reached none newest"],
   ["a tip that has just moved", lastGood("new"), "superseded new pending none behind"],
   ["an invalid tip", lastGood("invalid"), "last-good new failed all behind"],
   [
@@ -52,18 +57,18 @@ test.each([
   ["a slow first fetch", lastGood("not-fetched", ""), "last-good new pending reverts deciding"],
   [
     "no revision at all",
-    { ...lastGood("unreadable"), newest: undefined, wasLastGoodRead: true },
+    { ...lastGood("unreadable"), newest: undefined },
     "unknown - failed none behind",
   ],
-  ["a rollback", { rollback: ROLLBACK, pinned: PINNED }, "pinned old reached all behind"],
+  ["a rollback", { ...rolledBack(ROLLBACK) }, "pinned old reached all behind"],
   [
     "a rollback without Git",
-    { ...lastGood("unreadable"), rollback: ROLLBACK, pinned: PINNED },
+    { ...lastGood("unreadable"), ...rolledBack(ROLLBACK) },
     "pinned old reached all behind",
   ],
   [
     "a rollback that cannot be loaded",
-    { rollback: ROLLBACK, pinned: { at: OLD } },
+    { ...rolledBack(ROLLBACK), pinned: undefined },
     "pinned - failed none behind",
   ],
   [
@@ -71,15 +76,15 @@ test.each([
     { hasRollbackChanged: true },
     "superseded new pending none behind",
   ],
-  ["a closed window", { window: HELD, pinned: PINNED }, "pinned old reached all behind"],
+  ["a closed window", { holds: [HELD], pinned: OLD }, "pinned old reached all behind"],
   [
     "a closed window before the first rollout",
-    { window: { ...HELD, begunRollout: undefined } },
+    { holds: [{ ...HELD, at: undefined }] },
     "pinned - failed none behind",
   ],
   [
     "a window that waits for a child",
-    { window: { ...HELD, difference: "pending" }, pinned: PINNED },
+    { holds: [{ ...HELD, difference: "pending" }], pinned: OLD },
     "pinned old reached all deciding",
   ],
   [
@@ -109,37 +114,42 @@ test.each([
   ],
   ["an unchecked chart range", { isChartProvisional: true }, "tip new reached all deciding"],
 ])("the target with %s", (_, facts, expected) => {
-  const { target, need } = choose(facts);
-  const { kind, revision, state, writes, freshness } = target;
+  const { kind, revision, state, writes, freshness } = choose(facts);
   expect([kind, revision?.commit ?? "-", state, writes, freshness].join(" ")).toBe(expected);
-  expect(need).toBeUndefined();
 });
 
 test.each([
-  [{ newest: undefined }, { type: "last-good" }],
-  [{ window: undefined }, { type: "window" }],
-  [
-    { newest: undefined, window: undefined, rollback: ROLLBACK },
-    { type: "pinned", cause: "rollback", at: OLD },
-  ],
-  [{ window: undefined, rollback: { ...ROLLBACK, seen: { isHeld: true } } }, { type: "window" }],
-  [{ window: HELD }, { type: "pinned", cause: "window", at: OLD }],
-])("the facts %j need %j", (facts, need) => {
-  expect(choose(facts).need).toEqual(need);
+  [[], "all"],
+  [["rollback", "window", "upgrade", "project", "switch", "declarations"], "all"],
+  [["refused-state"], "reverts"],
+  [["suspension"], "none"],
+  [["refused-state", "approval"], "none"],
+  [["unread-state"], "none"],
+])("the holds %j allow these writes: %s", (causes, writes) => {
+  expect(findAllowedWrites(causes.map((cause) => ({ cause })))).toBe(writes);
+});
+
+test.each([
+  [[{ cause: "approval" }], undefined],
+  [[{ endsAtMs: 90_000 }, { endsAtMs: 60_000 }], 60_000],
+  [[{ endsAtMs: 60_000, isUndecided: true }], 31_000],
+  [[{ endsAtMs: 2_000 }, { isUndecided: true }], 2_000],
+])("the holds %j are looked at again at %s", (holds, atMs) => {
+  expect(findNextLookTime(holds, 1_000)).toBe(atMs);
 });
 
 test("nothing is pruned until the process has read Git, except by a rollback", () => {
   const unread = lastGood("unreadable", "");
-  const facts = [unread, lastGood("unreadable"), { ...unread, rollback: ROLLBACK, pinned: PINNED }];
-  expect(facts.map((each) => choose(each).target.mayPrune)).toEqual([false, true, true]);
+  const facts = [unread, lastGood("unreadable"), { ...unread, ...rolledBack(ROLLBACK) }];
+  expect(facts.map((each) => choose(each).mayPrune)).toEqual([false, true, true]);
 });
 
 test("a child is behind while its parent holds a commit that cannot be compared", () => {
   const window = { ...HELD, difference: "unknown" };
-  const { pin } = choose({ stack: { name: "prod" }, window, pinned: PINNED }).target;
-  expect(choose({ parent: pin }).target.freshness).toBe("behind");
+  const { pin } = choose({ stack: { name: "prod" }, holds: [window], pinned: OLD });
+  expect(choose({ parent: pin }).freshness).toBe("behind");
   const stack = { name: "web", parent: { name: "prod", sharesCommit: false } };
-  expect(choose({ stack, parent: pin }).target.freshness).toBe("newest");
+  expect(choose({ stack, parent: pin }).freshness).toBe("newest");
 });
 
 /** Successful rollouts, newest first. The content of each is its commit in upper case. */
@@ -158,10 +168,9 @@ function rolloutsOf(...commits) {
 test("a child of a rolled-back parent returns to its last rollout before the undone ones", () => {
   const rollback = { ...ROLLBACK, to: "b", since: "2026-02" };
   const { history } = choose({
-    rollback,
-    pinned: { at: { commit: "b" }, revision: { commit: "b" } },
+    ...rolledBack(rollback),
     rollouts: rolloutsOf("d", "c", "b", "a"),
-  }).target.pin;
+  }).pin;
   const [d, , b, a] = rolloutsOf("d", "c", "b", "a");
   // With several replicas, a child may record its rollout before its parent does.
   const earlyC = { commit: "c", start: "2026-01-02T23:59" };
@@ -178,10 +187,9 @@ test("a child of a rolled-back parent returns to its last rollout before the und
 test("a rollback does not undo its own rollout, even one that began in the second of the request", () => {
   const own = { commit: "b", trigger: "rollback", outcome: "in-progress" };
   const { history } = choose({
-    rollback: { ...ROLLBACK, to: "b", since: "2026-02-01T00:00:00Z" },
-    pinned: { at: { commit: "b" }, revision: { commit: "b" } },
+    ...rolledBack({ ...ROLLBACK, to: "b", since: "2026-02-01T00:00:00Z" }),
     rollouts: [{ ...own, start: "2026-02-01T00:00:00.100Z" }, ...rolloutsOf("c", "b", "a")],
-  }).target.pin;
+  }).pin;
   expect(history.undone.map(({ commit }) => commit)).toEqual(["c"]);
 });
 

@@ -121,7 +121,7 @@ describe("a transient error in reading what a renamed stack stored under its old
     await suspendStack(store.reconciler, { reason: "look", until: "" });
     failOnce(store, OLD_STATE);
     const shop = await runRenamed(store);
-    expect(shop.reconciler.state.suspension).toMatchObject({ reason: "look" });
+    expect(shop.reconciler.holds.suspension).toMatchObject({ reason: "look" });
   });
 
   test("is not taken for an empty history of inputs", async () => {

@@ -1,9 +1,6 @@
 import { expect, test } from "vitest";
+import { coverageOf } from "../../../../../src/core/state/holds/upgrade-record.ts";
 import { migrateState, STATE_VERSION } from "../../../../../src/core/state/migration/state.ts";
-import {
-  coverageOf,
-  parseUpgrade,
-} from "../../../../../src/core/state/migration/upgrade-record.ts";
 import { parseRollouts } from "../../../../../src/core/state/records/rollout-history.ts";
 import {
   readEarlierState,
@@ -47,7 +44,7 @@ test.each([
   ["a wait for a sync", { waiting: { commit: "c" } }, [A, B]],
 ])("of the waiting objects of 0.6.0 with %s, these stay held: %3$j", (_, upgrade, held) => {
   const data = { revision: WAITING.revision, "status.json": { stacks: [WAITING] }, upgrade };
-  const { hold } = parseUpgrade(readEarlierState(7, data).upgrade);
+  const { hold } = readEarlierState(7, data).upgrade;
   expect([A, B].filter(coverageOf(hold))).toEqual(held);
 });
 

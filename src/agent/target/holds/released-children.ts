@@ -4,10 +4,8 @@ import {
   type Declarations,
   findChild,
   haveSameSettings,
-} from "../../core/children/declarations/declarations.ts";
-import type { StateStore } from "../state/store.ts";
-import type { Comparer } from "./comparer.ts";
-import type { StackInputs } from "./inputs.ts";
+} from "../../../core/children/declarations/declarations.ts";
+import type { HoldContext } from "./context.ts";
 
 /** What a child has of the commits that a window keeps from its parent. */
 export interface ChildRelease {
@@ -20,26 +18,20 @@ export interface ChildRelease {
 
 type Releases = ReadonlyMap<string, ChildRelease>;
 
-interface Deps {
-  readonly state: Pick<StateStore, "read" | "write">;
-  readonly inputs: Pick<StackInputs, "current">;
-  readonly comparer: Pick<Comparer, "render">;
-}
-
 /**
  * Stores the commit of each child that a trailer has released from its parent's window. Neither the parent's
  * revision nor the tip need have the declaration that such a child runs. Methods throw `ClusterError`.
  */
 export class ReleasedChildren {
-  readonly #deps: Deps;
+  readonly #context: HoldContext;
   #known: Releases = new Map();
 
-  constructor(deps: Deps) {
-    this.#deps = deps;
+  constructor(context: HoldContext) {
+    this.#context = context;
   }
 
   async read(): Promise<Releases> {
-    const { comparer, inputs, state } = this.#deps;
+    const { comparer, inputs, state } = this.#context;
     const releases = new Map<string, ChildRelease>();
     for (const entry of (await state.read()).content.releasedChildren ?? []) {
       const [name = "", commit = ""] = entry.split("=");
@@ -58,7 +50,7 @@ export class ReleasedChildren {
   async store(releases: Releases): Promise<void> {
     const entries = [...releases].map(([name, { commit }]) => `${name}=${commit}`);
     const releasedChildren = entries.length > 0 ? entries : undefined;
-    await this.#deps.state.write((stored) =>
+    await this.#context.state.write((stored) =>
       dequal(stored.releasedChildren, releasedChildren) ? {} : { releasedChildren },
     );
     this.#known = releases;

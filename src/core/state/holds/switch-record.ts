@@ -1,4 +1,4 @@
-import { splitList } from "./state-codecs.ts";
+import { splitList } from "../records/state-codecs.ts";
 
 /** Who deploys a stack: Lockstep, or Flux or Argo CD. */
 export type Runner = "lockstep" | "tool";

@@ -1,7 +1,8 @@
-import type { StackWait } from "../../core/plan/model/snapshot.ts";
-import { createStackWait } from "../../core/plan/stacks/rollout.ts";
-import type { ProjectRelatives, ProjectWait } from "../children/project-relatives.ts";
-import type { StackSetup } from "../runtime/setup.ts";
+import type { StackWait } from "../../../core/plan/model/snapshot.ts";
+import { createStackWait } from "../../../core/plan/stacks/rollout.ts";
+import type { StackHold } from "../../../core/target/holds.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import type { HoldContext, ProjectWait } from "./context.ts";
 
 /** How long a stack counts as new, and so waits for relatives that start with it. */
 const START_WAIT_MS = 120_000;
@@ -19,17 +20,21 @@ const EXPLANATIONS: Readonly<Record<ProjectWait["cause"], string>> = {
 /** Holds a stack's changes while the limits of its AppProject may not be those of its commit. */
 export class ProjectHold {
   readonly #setup: StackSetup;
-  readonly #relatives: ProjectRelatives;
+  readonly #relatives: HoldContext["registry"]["children"]["projects"];
   readonly #startedAtMs: number;
   /** Whether the newest plan was held. */
   #wasHeld: boolean | undefined;
   /** Until the stack is first admitted, it waits for starting relatives, however long they take. */
   #wasAdmitted = false;
 
-  constructor(setup: StackSetup, relatives: ProjectRelatives) {
+  constructor({ registry, setup }: HoldContext) {
     this.#setup = setup;
-    this.#relatives = relatives;
+    this.#relatives = registry.children.projects;
     this.#startedAtMs = setup.ports.clock.now();
+  }
+
+  get hold(): StackHold | undefined {
+    return this.#wasHeld ? { cause: "project" } : undefined;
   }
 
   get isStarting(): boolean {

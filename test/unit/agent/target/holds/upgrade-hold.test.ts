@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { describeStack } from "../../../../src/core/report/messages/overview.ts";
-import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
-import { explainUpgradeHold } from "../../../../src/core/rollout/reasons.ts";
-import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
-import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer.ts";
-import { runParent } from "../../../support/agent/child-stacks.ts";
-import { runFakeManager } from "../../../support/agent/fake-manager.ts";
-import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { requestRollback } from "../../../support/agent/pins.ts";
-import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { editObject } from "../../../support/agent/server-side-apply.ts";
+import { SourceError } from "../../../../../src/core/model/base/errors.ts";
+import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
+import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import { explainUpgradeHold } from "../../../../../src/core/rollout/reasons.ts";
+import { application, runArgoParent } from "../../../../support/agent/argocd-parent.ts";
+import { CHART_RENDERER, SOURCE_WITH_CHARTS } from "../../../../support/agent/chart-renderer.ts";
+import { runParent } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../../support/agent/pins.ts";
+import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import {
   heldIn,
   prepareUpgrade,
@@ -18,11 +18,11 @@ import {
   stopEarlierVersion,
   sync,
   upgrade,
-} from "../../../support/agent/upgrades.ts";
-import { deployment } from "../../../support/manifests/kube-manifests.ts";
-import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
-import { sampleRows } from "../../../support/runner/soak.ts";
-import { kustomization } from "../../../support/stack/flux-objects.ts";
+} from "../../../../support/agent/upgrades.ts";
+import { deployment } from "../../../../support/manifests/kube-manifests.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
+import { sampleRows } from "../../../../support/runner/soak.ts";
+import { kustomization } from "../../../../support/stack/flux-objects.ts";
 
 function job(name, annotations = {}) {
   const spec = { restartPolicy: "Never", containers: [{ name, image: "job:1.0.0" }] };
@@ -171,10 +171,10 @@ describe("a Kustomization that the new rules render differently", () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
     const { source } = agent.stackOf("web");
-    const hold = source.pins.upgradeHold.forPlanner.upgrade;
+    const hold = source.holds.upgrade.forPlanner.upgrade;
     await source.activate();
     expect(hold.holds("ConfigMap/shop/a")).toBe(true);
-    expect(source.pins.upgradeHold.forPlanner.upgrade).toBe(hold);
+    expect(source.holds.upgrade.forPlanner.upgrade).toBe(hold);
   });
 
   test("says so in its summary, reverts drift, and lets a dependent stack roll out", async () => {

@@ -19,6 +19,8 @@ const pausedSchema = z.object({
   stacks: z.array(z.string()),
 });
 
-export function parsePausedSync(text = ""): z.output<typeof pausedSchema> | undefined {
-  return text === "" ? undefined : pausedSchema.safeParse(parseJson(text)).data;
+export type PausedSync = z.output<typeof pausedSchema>;
+
+export function parsePausedSync(text: string): PausedSync | undefined {
+  return pausedSchema.safeParse(parseJson(text)).data;
 }

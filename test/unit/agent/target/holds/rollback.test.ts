@@ -226,7 +226,7 @@ test("a preview shows the branch tip, unless it is asked to preview a rollback",
   const stack = shop.stackOf("shop");
   await shop.stopShop();
   expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.bad);
-  stack?.source.pins.setPreviewRollback({ to: shop.good, from: shop.bad, since: "", reason: "" });
+  stack.holds.rollback.previewed = { to: shop.good, from: shop.bad, since: "", reason: "" };
   expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.good);
 });
 

@@ -1,31 +1,21 @@
 import { dequal } from "dequal";
-import type { StackConfig } from "../../core/config/agent-config.ts";
-import type { Warning } from "../../core/manifests/manifest.ts";
-import { splitDigest } from "../../core/manifests/render/published-chart.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { shortCommit } from "../../core/model/base/text.ts";
-import { parseHotfixes } from "../../core/plan/hotfixes/records.ts";
-import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { listFailed } from "../../core/state/records/stored-failure.ts";
-import type { InputsBaseline, StoredRollback } from "../../core/state/records/stored-rollback.ts";
-import { isCauseHotfixed } from "../../core/state/status/incident-status.ts";
-import type {
-  ChangedStacks,
-  CommitWithInputs,
-  DeclarationsOrigin,
-  PinForChildren,
-} from "../../core/target/facts.ts";
-import type { StackSetup } from "../runtime/setup.ts";
-import type { StateStore } from "../state/store.ts";
-import {
-  COMPARISON_RETRY_MS,
-  type CompareOptions,
-  type Comparer,
-  isKnownChanged,
-  isKnownUnchanged,
-} from "./comparer.ts";
-import type { RenderedInputs, StackInputs } from "./inputs.ts";
-import { isLowerVersion } from "./version-check.ts";
+import type { ChangedStacks } from "../../../core/changes/content.ts";
+import type { StackConfig } from "../../../core/config/agent-config.ts";
+import { splitDigest } from "../../../core/manifests/render/published-chart.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
+import { parseHotfixes } from "../../../core/plan/hotfixes/records.ts";
+import type { InputsBaseline, StoredRollback } from "../../../core/state/holds/stored-rollback.ts";
+import { parseRollouts } from "../../../core/state/records/rollout-history.ts";
+import { listFailed } from "../../../core/state/records/stored-failure.ts";
+import { isCauseHotfixed } from "../../../core/state/status/incident-status.ts";
+import type { CommitWithInputs } from "../../../core/state/status/rollout-record.ts";
+import type { DeclarationsOrigin, PinForChildren } from "../../../core/target/facts.ts";
+import { COMPARISON_RETRY_MS } from "../../../core/target/holds.ts";
+import { type CompareOptions, isKnownChanged, isKnownUnchanged } from "../../source/comparer.ts";
+import type { RenderedInputs } from "../../source/inputs.ts";
+import { isLowerVersion } from "../../source/version-check.ts";
+import type { HoldContext } from "./context.ts";
 
 type Revision = RenderedInputs & { readonly commit: string };
 /** A tip and its inputs: the current tip, or the tip when the leader first saw the rollback. */
@@ -42,28 +32,6 @@ type Scope = Pick<CompareOptions, "awaitedFix" | "onlyChildren">;
 
 interface ReviewOptions extends Pick<Scope, "onlyChildren"> {
   readonly isHeldByWindow: () => Promise<boolean>;
-  readonly parentPin: PinForChildren | undefined;
-}
-
-interface Deps {
-  readonly state: Pick<StateStore, "read">;
-  readonly inputs: Pick<StackInputs, "current" | "idOf" | "idOfDeclared" | "storeUnapplied">;
-  readonly comparer: Comparer;
-  readonly ancestorPins: () =>
-    | readonly { readonly origin?: DeclarationsOrigin | undefined }[]
-    | undefined;
-}
-
-export function originOf(
-  { commit, inputs, inputsId }: Revision,
-  config: StackConfig,
-): DeclarationsOrigin {
-  const { helm, kustomize, commonMetadata, substitute, children, parent } = config;
-  const { chart, unpinned = [] } = inputs.helm;
-  // A child's settings are left out, because the origins of its ancestors determine them.
-  const settings =
-    parent === undefined ? [helm, kustomize, commonMetadata, substitute, children] : [];
-  return { declared: [commit, chart, ...settings, ...unpinned], inputs: inputsId };
 }
 
 /**
@@ -72,30 +40,25 @@ export function originOf(
  * never ends it, and neither does a failed comparison. Async methods throw `ClusterError`.
  */
 export class RollbackReview {
-  readonly #setup: Pick<StackSetup, "config" | "ports">;
-  readonly #deps: Deps;
-  #hasComparisonFailed = false;
+  hasComparisonFailed = false;
+  readonly #context: HoldContext;
   #hasNewInputs = false;
   #unreadable: { readonly key: string; readonly untilMs: number } | undefined;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
-    this.#setup = setup;
-    this.#deps = deps;
+  constructor(context: HoldContext) {
+    this.#context = context;
   }
 
-  get hasComparisonFailed(): boolean {
-    return this.#hasComparisonFailed;
-  }
-
-  warningsOf({ from }: StoredRollback): readonly Warning[] {
-    const resume = `run: lockstep resume ${this.#setup.config.name}`;
+  /** Why the last review has left the rollback in place, although the user may expect its end. */
+  explainDoubts({ from }: StoredRollback): readonly string[] {
+    const resume = `run: lockstep resume ${this.#context.setup.config.name}`;
     const texts = [
-      this.#hasComparisonFailed &&
+      this.hasComparisonFailed &&
         `the newest commit cannot be compared with ${shortCommit(from)}, which was rolled back, so it does not end the rollback; to apply it, ${resume}`,
       this.#hasNewInputs &&
         `variables or values have changed since the rollback, which keeps the earlier ones; to apply them, fix Git or ${resume}`,
     ];
-    return texts.flatMap((what) => (what === false ? [] : [{ where: "rollback", what }]));
+    return texts.filter((each) => each !== false);
   }
 
   /**
@@ -109,7 +72,7 @@ export class RollbackReview {
     rendered: Revision | undefined,
     options: ReviewOptions,
   ): Promise<StoredRollback | undefined> {
-    const { inputs } = this.#deps;
+    const { inputs } = this.#context;
     if (rendered === undefined && stored.seen !== undefined) return stored;
     const rollback = await this.#withAwaitedFix(stored, rendered);
     const current = rendered?.inputs ?? inputs.current;
@@ -139,16 +102,16 @@ export class RollbackReview {
     tip: Revision | undefined,
   ): Promise<StoredRollback> {
     const { awaitedFix: known, from, fromInputs, since, to, toInputs } = rollback;
-    const nowMs = this.#setup.ports.clock.now();
+    const nowMs = this.#context.setup.ports.clock.now();
     const key = [since, tip?.commit, tip?.inputsId].join();
     if (known || !tip || (this.#unreadable?.key === key && nowMs < this.#unreadable.untilMs)) {
       return rollback;
     }
-    const { failure, rollouts } = (await this.#deps.state.read()).content;
+    const { failure, rollouts } = (await this.#context.state.read()).content;
     const undone = parseRollouts(rollouts).find(
       (each) => each.commit === from && each.trigger !== "rollback",
     );
-    const awaitedFix = await this.#deps.comparer.findAwaitedFix(
+    const awaitedFix = await this.#context.comparer.findAwaitedFix(
       { commit: to, inputs: toInputs },
       { commit: from, inputs: fromInputs },
       listFailed(undone, failure),
@@ -164,8 +127,8 @@ export class RollbackReview {
    * declaration.
    */
   async #readBaseline(current: Revision["inputs"]): Promise<InputsBaseline | undefined> {
-    const { ancestorPins, inputs } = this.#deps;
-    const { config, ports } = this.#setup;
+    const { ancestorPins, inputs } = this.#context;
+    const { config, ports } = this.#context.setup;
     const ids = { inputs: await inputs.idOf(current), declared: await inputs.idOfDeclared() };
     const origins = config.parent && ancestorPins()?.map(({ origin }) => origin);
     if (config.parent !== undefined && origins === undefined) return undefined;
@@ -189,9 +152,10 @@ export class RollbackReview {
   async #readRecordedTip(
     { awaitedFix, seen, to, toInputs }: StoredRollback,
     tip: TipRecord,
-    { onlyChildren, parentPin = {} }: ReviewOptions,
+    { onlyChildren }: ReviewOptions,
   ): Promise<TipRecord> {
-    if (seen === undefined) return withHeldChange(tip, this.#setup.config, parentPin);
+    const parentPin = this.#context.parentPin() ?? {};
+    if (seen === undefined) return withHeldChange(tip, this.#context.setup.config, parentPin);
     const { isBehindTip, isReleased, isSourceUnread } = parentPin;
     const { heldAbove, ...recorded } = { ...tip, ...seen };
     if (heldAbove === undefined || isBehindTip || isSourceUnread) return { ...tip, ...seen };
@@ -229,10 +193,10 @@ export class RollbackReview {
    */
   async #isOnlyHotfix(rollback: StoredRollback, tip: TipRecord): Promise<boolean | undefined> {
     const { awaitedFix, from, fromInputs, to, toInputs } = rollback;
-    const { records } = parseHotfixes((await this.#deps.state.read()).content.hotfixes);
+    const { records } = parseHotfixes((await this.#context.state.read()).content.hotfixes);
     const active = records.filter(({ end }) => end === undefined);
     if (awaitedFix === undefined || !isCauseHotfixed(awaitedFix, active)) return false;
-    return this.#deps.comparer.keepsUndoneChange(
+    return this.#context.comparer.keepsUndoneChange(
       { to: { commit: to, inputs: toInputs }, from: { commit: from, inputs: fromInputs }, tip },
       awaitedFix,
     );
@@ -257,7 +221,7 @@ export class RollbackReview {
       inputs: isDeclaredChange || hasRecordedInputs ? rollback.fromInputs : tip.inputs,
     };
     const changeSinceBadCommit = await this.#compare(from, tip, scope);
-    this.#hasComparisonFailed = changeSinceBadCommit === "unknown";
+    this.hasComparisonFailed = changeSinceBadCommit === "unknown";
     if (isKnownUnchanged(changeSinceBadCommit)) return "continues";
     if (changeSinceBadCommit === "pending" || (await this.#mayMirrorLag(tip.commit, from.commit))) {
       return "undecided";
@@ -298,7 +262,7 @@ export class RollbackReview {
   ): Promise<boolean> {
     // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
     // rollout.
-    const [newest] = parseRollouts((await this.#deps.state.read()).content.rollouts);
+    const [newest] = parseRollouts((await this.#context.state.read()).content.rollouts);
     if (newest !== undefined && newest.trigger !== "rollback") return false;
     const whole = { ...scope, awaitedFix: undefined };
     const isNew = isKnownChanged(await this.#compare(recordedTip, tip, whole));
@@ -312,12 +276,12 @@ export class RollbackReview {
     after: CommitWithInputs,
     scope: Scope,
   ): Promise<ChangedStacks> {
-    return this.#deps.comparer.compare(before, after, { ...scope, ignoresSuffix: true });
+    return this.#context.comparer.compare(before, after, { ...scope, ignoresSuffix: true });
   }
 
   /** Whether the source is a mirror that may not have the rolled-back commit (`from`) yet. */
   async #mayMirrorLag(tip: string, from: string): Promise<boolean> {
-    const { config, ports } = this.#setup;
+    const { config, ports } = this.#context.setup;
     if (config.source.mirror !== true || tip === from) return false;
     return (await ports.source.relate(from, tip).catch(tolerate(SourceError))) !== "ancestor";
   }

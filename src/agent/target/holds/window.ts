@@ -1,38 +1,33 @@
-import type { Declarations } from "../../core/children/declarations/declarations.ts";
-import { declaresChildren } from "../../core/children/settings/names.ts";
-import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/calendar.ts";
-import { hasTrailer } from "../../core/model/base/trailer.ts";
-import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import { parseRollback } from "../../core/state/records/stored-rollback.ts";
-import type { WindowHoldStatus } from "../../core/state/status/incident-status.ts";
-import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
-import type { StackStatus } from "../../core/state/status/status-document.ts";
-import type {
-  ChangedStacks,
-  CommitWithInputs,
-  PinForChildren,
-  WindowDecision,
-} from "../../core/target/facts.ts";
-import { isCommitBehindTip } from "../../core/target/inheritance.ts";
-import type { UnchangedCommits } from "../changes/unchanged-commits.ts";
-import type { StackSetup } from "../runtime/setup.ts";
-import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { type Comparer, isKnownUnchanged } from "./comparer.ts";
-import type { StackInputs } from "./inputs.ts";
-import type { ReleasedChildren } from "./released-children.ts";
+import type { ChangedStacks } from "../../../core/changes/content.ts";
+import type { Declarations } from "../../../core/children/declarations/declarations.ts";
+import { declaresChildren } from "../../../core/children/settings/names.ts";
+import { WINDOW_TRAILER, type WindowCalendar } from "../../../core/config/windows/calendar.ts";
+import { hasTrailer } from "../../../core/model/base/trailer.ts";
+import { parseRollouts } from "../../../core/state/records/rollout-history.ts";
+import type { WindowHoldStatus } from "../../../core/state/status/incident-status.ts";
+import type { CommitWithInputs } from "../../../core/state/status/rollout-record.ts";
+import {
+  HELD_STACK_PREFIX,
+  type RolloutRecord,
+} from "../../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import type { ActivationFacts } from "../../../core/target/facts.ts";
+import type { StackHold } from "../../../core/target/holds.ts";
+import { inheritRollback, isCommitBehindTip } from "../../../core/target/inheritance.ts";
+import type { StackSetup } from "../../runtime/setup.ts";
+import { isKnownUnchanged } from "../../source/comparer.ts";
+import type { LoadedRevision } from "../../source/revision.ts";
+import type { HoldContext } from "./context.ts";
+import { ReleasedChildren } from "./released-children.ts";
+import { findSuspension } from "./stored.ts";
 
-interface Deps {
-  readonly unchanged: UnchangedCommits;
-  readonly setup: Pick<StackSetup, "config" | "ports" | "stacks">;
-  readonly state: Pick<
-    InheritingStateStore,
-    "read" | "readStatus" | "ancestorHistories" | "suspension"
-  >;
-  readonly inputs: Pick<StackInputs, "current" | "readLastApplied" | "idOf">;
-  readonly comparer: Comparer;
-  readonly releasedChildren: Pick<ReleasedChildren, "listChangedBy">;
-  readonly calendar: WindowCalendar;
-  readonly parentPin: () => PinForChildren | undefined;
+type Windows = ActivationFacts<unknown>["windows"];
+
+/** Without a hold, the windows are as the text says. */
+type WindowDecision = Windows | StackHold<"window">;
+
+interface Deps extends HoldContext {
+  readonly releasedChildren: ReleasedChildren;
 }
 
 /** The newest valid revision, which the windows may hold back. */
@@ -44,14 +39,73 @@ interface Candidate extends CommitWithInputs {
   readonly areAncestorWindowsOverridden: boolean;
 }
 
-/** Decides whether a revision may become active, given the stack's windows. @throws {ClusterError} */
-export async function decideWindow(candidate: Candidate, deps: Deps): Promise<WindowDecision> {
-  const { config, ports } = deps.setup;
-  const nowMs = ports.clock.now();
-  const modeAllowsWrites = !["observe", "off"].includes(config.mode);
-  if (!modeAllowsWrites || deps.calendar.assess(config, nowMs, "").kind === "open") {
-    return { kind: "open" };
+/** Keeps a stack at its last rollout while its windows are closed. Async methods throw `ClusterError`. */
+export class WindowHold {
+  isPreview = false;
+  /** As of the last review. */
+  hold: StackHold<"window"> | undefined;
+  readonly releasedChildren: ReleasedChildren;
+  readonly #deps: Deps;
+
+  constructor(context: HoldContext) {
+    this.releasedChildren = new ReleasedChildren(context);
+    this.#deps = { ...context, releasedChildren: this.releasedChildren };
   }
+
+  /** What the calendar says now, whatever the stack runs. */
+  get isClosed(): boolean {
+    return this.#closedWindow !== undefined;
+  }
+
+  /** Children that follow commits which this stack does not run get their new settings once its window opens. */
+  get holdOfDeclarations(): StackHold | undefined {
+    const closed = this.#deps.state.current?.content.childrenAhead && this.#closedWindow;
+    return closed && { cause: "window-of-declarations", endsAtMs: endTimeOf(closed) };
+  }
+
+  /** Returns a function that tells whether the windows, if they are open now, have closed since. */
+  watchForClosing(): () => boolean {
+    const wasClosed = this.isClosed;
+    return () => !wasClosed && this.isClosed;
+  }
+
+  async review(newest: LoadedRevision | undefined): Promise<Windows> {
+    const decision = await this.#decide(newest);
+    this.hold = typeof decision === "string" ? undefined : decision;
+    return typeof decision === "string" ? decision : "closed";
+  }
+
+  async wouldHold(revision: LoadedRevision | undefined): Promise<boolean> {
+    return typeof (await this.#decide(revision)) !== "string";
+  }
+
+  get #closedWindow(): StackStatus["closedWindow"] {
+    return findClosedWindow(this.#deps.setup, this.#deps.registry.calendar).closedWindow;
+  }
+
+  async #decide(revision: LoadedRevision | undefined): Promise<WindowDecision> {
+    const { loader, parentPin, setup, state } = this.#deps;
+    const { config: stack } = setup;
+    if (!revision || this.isPreview || stack.parent?.isRemoved || !this.isClosed) return "open";
+    const { commit, inputsId: inputs, checkout } = revision;
+    const parent = parentPin();
+    if (inheritRollback({ stack, parent, rollouts: state.rollouts }, commit)) return "open";
+    const { declarations, desired, message } = checkout;
+    const candidate = {
+      commit,
+      inputs,
+      message,
+      declarations,
+      contentDigest: () => loader.digestContent(desired),
+      areAncestorWindowsOverridden: parent?.overrodeWindow === true,
+    };
+    return decideWindow(candidate, this.#deps);
+  }
+}
+
+/** Decides whether a revision may become active although the calendar is closed. */
+async function decideWindow(candidate: Candidate, deps: Deps): Promise<WindowDecision> {
+  const { config, ports } = deps.setup;
   const { content } = await deps.state.read();
   const records = parseRollouts(content.rollouts);
   const [newestRollout] = records;
@@ -61,16 +115,17 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
     deps.state.ancestorHistories.some(
       ([each]) => each && isStillPendingFor(each, newestRollout, config),
     );
-  const wasSkipped = await wasSkippedByAncestorRollout(isAncestorRolloutPending, deps.state);
+  // The ancestor's rollout has then continued without this stack.
+  const wasSkipped = isAncestorRolloutPending && (await wasSuspended(deps));
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isAncestorRolloutPending && !wasSkipped);
   const isSpent = isTrailerSpent(candidate, records, hasBegunInAncestor, deps);
   const message = isSpent ? "" : candidate.message;
   // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
-  const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
+  const verdict = deps.registry.calendar.assess({ ...config, windows }, ports.clock.now(), message);
   if (verdict.kind !== "closed") {
-    return candidate.areAncestorWindowsOverridden ? { kind: "overridden" } : verdict;
+    return candidate.areAncestorWindowsOverridden ? "overridden" : verdict.kind;
   }
   return decideClosed({ candidate, message, isSpent, records, verdict, wasSkipped }, deps);
 }
@@ -98,16 +153,16 @@ async function decideClosed(closed: ClosedWindow, deps: Deps): Promise<WindowDec
   const redeclared = await deps.releasedChildren.listChangedBy(candidate.declarations);
   const isComplete = typeof own === "string" || redeclared.every((name) => own.has(name));
   const difference = isComplete ? own : new Set([...own, ...redeclared]);
-  if (isKnownUnchanged(difference)) return { kind: "unchanged" };
+  if (isKnownUnchanged(difference)) return "closed";
   if (verdict.mayOverride && !isSpent && (await hasEarlierOverride(candidate, deps))) {
-    return { kind: "overridden" };
+    return "overridden";
   }
   if (verdict.mayOverride && declaresChildren(config)) {
     await deps.unchanged.readHeld(begunRollout?.commit ?? "", candidate.commit, (each) =>
       each.toLowerCase().includes(WINDOW_TRAILER.toLowerCase()),
     );
   }
-  const mayRelease = verdict.mayOverride && parseRollback(content.rollback) === undefined;
+  const mayRelease = verdict.mayOverride && content.rollback === undefined;
   const heldStacks = [...(typeof difference === "string" ? [] : difference)].filter(
     (name) => !mayRelease || deps.setup.stacks.current.get(name)?.parent?.sharesCommit !== true,
   );
@@ -115,7 +170,15 @@ async function decideClosed(closed: ClosedWindow, deps: Deps): Promise<WindowDec
     ...statusOf(verdict, wasSkipped),
     ...findIgnoredOverride(message, heldStacks, config),
   };
-  return { kind: "held", begunRollout, difference, status };
+  const isUndecided = typeof difference === "string";
+  return {
+    cause: "window",
+    at: begunRollout,
+    endsAtMs: endTimeOf(status),
+    isUndecided,
+    difference,
+    status,
+  };
 }
 
 /**
@@ -241,21 +304,9 @@ export function findClosedWindow(
   return { closedWindow: { opensAt: statusOf(verdict, false).opensAt } };
 }
 
-/** What the calendar says now, whatever pins the stack. */
-export function isClosedNow(
-  setup: Pick<StackSetup, "config" | "ports">,
-  calendar: WindowCalendar,
-): boolean {
-  return findClosedWindow(setup, calendar).closedWindow !== undefined;
-}
-
-/** Returns a function that tells whether the windows, if they are open now, have closed since. */
-export function watchForClosing(
-  setup: Pick<StackSetup, "config" | "ports">,
-  calendar: WindowCalendar,
-): () => boolean {
-  const wasClosed = isClosedNow(setup, calendar);
-  return () => !wasClosed && isClosedNow(setup, calendar);
+/** `undefined` if the calendar has no next opening. */
+function endTimeOf({ opensAt }: Pick<WindowHoldStatus, "opensAt">): number | undefined {
+  return Date.parse(opensAt) || undefined;
 }
 
 function statusOf(
@@ -269,18 +320,11 @@ function statusOf(
   return { opensAt, mayOverride, ...(wasSkipped && { wasSuspended: true }) };
 }
 
-/**
- * Whether an ancestor's rollout continued without this stack, because the stack was suspended while its
- * windows were closed.
- */
-async function wasSkippedByAncestorRollout(
-  isAncestorRolloutPending: boolean,
-  state: Deps["state"],
-): Promise<boolean> {
-  if (!isAncestorRolloutPending) return false;
-  const { suspended, window } = (await state.readStatus()) ?? {};
-  const isSuspended = [state.suspension, suspended].some((each) => each && !("manual" in each));
-  return isSuspended || window?.wasSuspended === true;
+/** Whether the stack is suspended, or was while its windows were closed. */
+async function wasSuspended(context: HoldContext): Promise<boolean> {
+  const { suspended, window } = (await context.state.readStatus()) ?? {};
+  const suspensions = [findSuspension(context)?.suspension, suspended];
+  return suspensions.some((each) => each && !("manual" in each)) || window?.wasSuspended === true;
 }
 
 /** Whether an ancestor's unfinished rollout has not reached this stack yet. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { pause } from "../../../../src/agent/runtime/timers.ts";
-import { ClusterError } from "../../../../src/core/model/base/errors.ts";
-import { textAt } from "../../../../src/core/model/object/json.ts";
-import { chooseRollback } from "../../../../src/core/state/rollback/rollback-target.ts";
-import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
-import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
-import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+import { pause } from "../../../../../src/agent/runtime/timers.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import { textAt } from "../../../../../src/core/model/object/json.ts";
+import { chooseRollback } from "../../../../../src/core/state/rollback/rollback-target.ts";
+import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import { runFakeStack } from "../../../../support/agent/run-fake-stack.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 // The freeze is from 01:00 to 04:00 in Berlin. Daylight saving time ends that night, so it lasts
 // four hours: from 23:00 to 03:00 UTC.
@@ -115,11 +115,11 @@ test("a freeze allows an override and a rollback, but a resume applies the tip o
 
   const choice = chooseRollback({ stack: "shop", records, reason: "", nowMs: agent.clock.now() });
   if (choice.kind !== "chosen") throw new Error(choice.kind);
-  await agent.stack().state.write(() => ({ rollback: JSON.stringify(choice.rollback) }));
+  await agent.stack().state.write(() => ({ rollback: choice.rollback }));
   await agent.restart();
   expect(agent.values()).toBe("1 1");
 
-  await agent.stack().state.write(() => ({ rollback: "" }));
+  await agent.stack().state.write(() => ({ rollback: undefined }));
   await agent.editA();
   expect(agent.values()).toBe("1 1");
   await agent.advanceTo("2026-10-25T03:00:01Z");

@@ -1,24 +1,24 @@
 import { describe, expect, test } from "vitest";
-import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
-import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
-import { runFakeManager } from "../../../support/agent/fake-manager.ts";
-import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { CHART_RENDERER } from "../../../../support/agent/chart-renderer.ts";
+import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import {
   dataObject,
   FLUX_PARENT,
   FLUX_SOURCES,
   helmRelease,
-} from "../../../support/agent/flux-inputs.ts";
-import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
-import { editObject } from "../../../support/agent/server-side-apply.ts";
+} from "../../../../support/agent/flux-inputs.ts";
+import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
+import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import {
   heldIn,
   start,
   stopEarlierVersion,
   sync,
   upgrade,
-} from "../../../support/agent/upgrades.ts";
-import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
+} from "../../../../support/agent/upgrades.ts";
+import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const [A, B, C] = ["a", "b", "c"].map((name) => `clusters/prod/${name}.yaml`);
 const FILES = {

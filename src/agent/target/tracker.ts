@@ -1,58 +1,51 @@
 import { contentIdOf } from "../../core/changes/content.ts";
 import { leavesItselfAlone } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { PrivateValues } from "../../core/edits/proposals/private-values.ts";
 import { hasGeneratedFields } from "../../core/manifests/inputs/render-digest.ts";
 import type { SecretValues, StackSecrets } from "../../core/manifests/inputs/secret-values.ts";
+import { SourceError } from "../../core/model/base/errors.ts";
 import { haveSameItems, memoize } from "../../core/model/base/memoize.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
+import { earliest } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
-import type { ActivationFacts, LatestFacts } from "../../core/target/facts.ts";
-import {
-  activeOf,
-  chooseTarget,
-  findPin,
-  type Target,
-  type TargetNeed,
-} from "../../core/target/target.ts";
+import type { CommitWithInputs } from "../../core/state/status/rollout-record.ts";
+import type { ActivationFacts, DeclarationsOrigin, LatestFacts } from "../../core/target/facts.ts";
+import type { StackHold } from "../../core/target/holds.ts";
+import { findHold, findPin } from "../../core/target/holds.ts";
+import { activeOf, chooseTarget, type Target } from "../../core/target/target.ts";
 import { type ChangeFamily, ChangeTracker } from "../changes/tracker.ts";
+import { UnchangedCommits } from "../changes/unchanged-commits.ts";
 import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { Trigger } from "../runtime/trigger.ts";
-import type { StateStore } from "../state/store.ts";
-import { ChartTracker } from "./chart-tracker.ts";
-import type { CheckOutOptions, checkOut, readManifests } from "./checkout.ts";
-import { openEarlierContent } from "./earlier-content.ts";
-import { EarlierManifests } from "./earlier-manifests.ts";
-import { HeldDeclarations } from "./held-declarations.ts";
-import type { Inputs } from "./input-history.ts";
-import { type InputOptions, StackInputs } from "./inputs.ts";
-import { LoginRetention } from "./login-retention.ts";
-import { type PinDeps, Pins } from "./pins.ts";
-import { ReleaseRenderer } from "./release-renderer.ts";
-import type { LoadedRevision } from "./revision.ts";
+import { ChartTracker } from "../source/chart-tracker.ts";
+import type { CheckOutOptions, checkOut, readManifests } from "../source/checkout.ts";
+import type { CompareChildren } from "../source/comparer.ts";
+import { Comparer } from "../source/comparer.ts";
+import { openEarlierContent } from "../source/earlier-content.ts";
+import { EarlierManifests } from "../source/earlier-manifests.ts";
+import type { Inputs } from "../source/input-history.ts";
+import { type InputOptions, StackInputs } from "../source/inputs.ts";
+import { LoginRetention } from "../source/login-retention.ts";
+import { ReleaseRenderer } from "../source/release-renderer.ts";
+import type { LoadedRevision } from "../source/revision.ts";
+import { RevisionLoader } from "../source/revision-loader.ts";
+import { RevisionRestorer } from "../source/revision-restorer.ts";
+import { StackRenderer, toRenderable } from "../source/stack-renderer.ts";
+import { type TipDeps, TipTracker } from "../source/tip-tracker.ts";
+import type { FamilyLink, HoldContext } from "./holds/context.ts";
+import { StackHolds } from "./holds/list.ts";
 import { RevisionKeeper } from "./revision-keeper.ts";
-import { RevisionLoader } from "./revision-loader.ts";
-import { RevisionRestorer } from "./revision-restorer.ts";
-import { StackRenderer, toRenderable } from "./stack-renderer.ts";
-import { type TipDeps, TipTracker } from "./tip-tracker.ts";
 
 /** How a stack's source is connected to its parent and its children. */
-export interface SourceLink
-  extends Pick<
-      PinDeps,
-      | "parentPin"
-      | "ancestorPins"
-      | "compareChildren"
-      | "compareDeclarations"
-      | "isHeldByParent"
-      | "hasOpenRequest"
-      | "isKeptByChild"
-    >,
-    Pick<TipDeps, "findTip" | "onTipMoved"> {
+export interface SourceLink extends FamilyLink, Pick<TipDeps, "findTip" | "onTipMoved"> {
+  readonly compareChildren: CompareChildren;
   readonly awaitsParentCommit: () => boolean;
   /** Called when the stack has stored what its parent's rollback means for it. */
   readonly onParentFollowed: () => void;
@@ -60,9 +53,10 @@ export interface SourceLink
   readonly onActivated: () => Promise<void>;
 }
 
-interface Deps extends PinDeps, TipDeps, SourceLink {
-  readonly queue: TipDeps["queue"];
-  readonly state: PinDeps["state"] & Pick<StateStore, "addToNextWrite" | "isProvisional">;
+/** How long to wait before retrying a pinned revision that failed to load. */
+const LOAD_RETRY_MS = 10_000;
+
+interface Deps extends Pick<HoldContext, "registry" | "state" | "unchanged">, TipDeps, SourceLink {
   readonly changeFamily: ChangeFamily;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
@@ -78,8 +72,9 @@ export class SourceTracker {
   readonly inputs: StackInputs;
   readonly chart: ChartTracker;
   readonly changes: ChangeTracker;
-  readonly pins: Pins;
-  readonly held: HeldDeclarations;
+  readonly holds: StackHolds;
+  readonly comparer: Comparer;
+  readonly unchanged: UnchangedCommits;
   readonly loader: RevisionLoader;
   readonly earlierManifests: EarlierManifests;
   readonly readManifests: (
@@ -107,9 +102,11 @@ export class SourceTracker {
   readonly #hasGeneratedFields = memoize((manifests: DesiredState["manifests"]) =>
     manifests.some(hasGeneratedFields),
   );
-  /** The facts of the last activation. */
   #reviewedTip: ActiveRevision | undefined;
+  /** The facts of the last activation. */
   #facts: Facts;
+  #isActivated = false;
+  #loadFailure: { readonly at: CommitWithInputs; readonly untilMs: number } | undefined;
   #lastChoice:
     | { readonly key: readonly unknown[]; readonly target: Target<LoadedRevision> }
     | undefined;
@@ -157,28 +154,30 @@ export class SourceTracker {
       mask: (text) => inputs.secrets.mask(setup.mask.apply(text)),
       family: deps.changeFamily,
     });
-    this.pins = new Pins(setup, deps, { inputs, renderer, loader, restorer });
-    this.held = new HeldDeclarations(setup, { state, loader });
+    const comparer = new Comparer(setup, { ...deps, inputs, loader, renderer });
+    this.comparer = comparer;
+    this.unchanged = deps.unchanged;
+    this.holds = new StackHolds({ ...deps, comparer, inputs, loader, restorer, setup });
     this.#tip = new TipTracker(setup, { ...deps, inputs, loader, chart: this.chart });
     this.#keeper = new RevisionKeeper(setup, {
       ...base,
       state,
       loader,
-      pins: this.pins,
+      holds: this.holds,
       keptValues: this.keptValues,
       earlierManifests: this.earlierManifests,
     });
-    const nothing = { newest: undefined, rollback: undefined, parent: undefined, rollouts: [] };
-    this.#facts = { ...nothing, stack: setup.config, isNewestTip: false, isSuspended: false };
+    const nothing = { newest: undefined, parent: undefined, holds: [], rollouts: [] };
+    this.#facts = { ...nothing, stack: setup.config, isNewestTip: false, windows: "open" };
   }
 
   /** What the stack should run, as of now. */
   get target(): Target<LoadedRevision> {
-    const latest = this.#readLatestFacts(this.#facts);
+    const latest = this.#readLatestFacts();
     const { tip, ...others } = latest;
     const key = [this.#facts, tip.commit, tip.state, ...Object.values(others)];
     if (this.#lastChoice === undefined || !haveSameItems(this.#lastChoice.key, key)) {
-      this.#lastChoice = { key, target: chooseTarget({ ...this.#facts, ...latest }).target };
+      this.#lastChoice = { key, target: chooseTarget({ ...this.#facts, ...latest }) };
     }
     return this.#lastChoice.target;
   }
@@ -225,7 +224,7 @@ export class SourceTracker {
   /** Whether the stack does not run its tip, but the tip changes none of its own objects either. */
   get isTipForChildren(): boolean {
     const { log } = this.changes;
-    const { seen } = this.pins.requestedRollback ?? {};
+    const { seen } = this.holds.rollback.requested ?? {};
     const isAfterRollback = seen !== undefined && seen.commit !== this.tip && !seen.isHeld;
     const isKeptBack = this.#tip.state === "valid" ? isAfterRollback : this.problems.length > 0;
     if (!isKeptBack || log === undefined || !this.changes.hasExamined(this.tip)) return false;
@@ -243,9 +242,9 @@ export class SourceTracker {
     return this.#tip.problems;
   }
 
-  /** Warnings about the rollback, the stored revisions and held declarations. */
+  /** Warnings about the holds and the stored revisions. */
   get warnings(): ActiveRevision["warnings"] {
-    return [...this.pins.warningsOf(this.#facts), ...this.#keeper.warnings, ...this.held.warnings];
+    return [...this.holds.list.flatMap(({ warnings = [] }) => warnings), ...this.#keeper.warnings];
   }
 
   /** The commits that were rolled out from another `source.path`, and that a rollback can still reach. */
@@ -255,8 +254,7 @@ export class SourceTracker {
 
   /** When the target may change without an event. */
   get retryAtMs(): number | undefined {
-    const times = [this.#tip.retryAtMs, this.pins.retryAtMsOf(this.#facts)];
-    return times.filter((each) => each !== undefined).toSorted((a, b) => a - b)[0];
+    return earliest([this.#tip.retryAtMs, this.holds.retryAtMs]);
   }
 
   /**
@@ -341,7 +339,7 @@ export class SourceTracker {
     this.#activation = this.#activation
       .catch(() => undefined)
       .then(async () => this.#activate())
-      .then(async () => this.held.update(this.target))
+      .then(async () => this.holds.declarations.review(this.target, () => this.holds.allowsWrites))
       .then(this.#deps.onActivated);
     await this.#activation;
   }
@@ -381,8 +379,9 @@ export class SourceTracker {
    * @throws {ClusterError}
    */
   async reviewRollback(): Promise<boolean> {
-    if (this.pins.hasRollbackChanged(this.#facts)) return false;
-    if (await this.pins.parentRollback.update(this.#tip)) {
+    const { rollback, window } = this.holds;
+    if (rollback.hasChangedSince(this.#facts)) return false;
+    if (await rollback.ofParent.update(this.#tip)) {
       this.#deps.onParentFollowed();
       await this.activate();
       await this.reviewRollback();
@@ -391,7 +390,9 @@ export class SourceTracker {
     const isTipReliable = this.#isChartFinal && !this.#deps.errors.has("source");
     const rendered = isTipReliable ? this.#tip.rendered : undefined;
     const { tipRevision } = this;
-    const hasChanged = await this.pins.endRollbackIfSuperseded(this.tip, rendered);
+    const hasChanged = await rollback.endIfSuperseded(this.tip, rendered, async () =>
+      window.wouldHold(rendered),
+    );
     this.#reviewedTip = tipRevision;
     return hasChanged;
   }
@@ -422,10 +423,8 @@ export class SourceTracker {
     const edited = await this.loader.withLiveEdits(active, snapshot);
     if (edited === undefined) return true;
     if (activeOf(this.#facts) === active) {
-      const { pinned } = this.#facts;
       if (this.#tip.newest === active) this.#tip.newest = edited;
-      const change = pinned ? { pinned: { ...pinned, revision: edited } } : { newest: edited };
-      this.#setFacts({ ...this.#facts, ...change });
+      this.#setFacts({ ...this.#facts, ...(this.#pin ? { pinned: edited } : { newest: edited }) });
     }
     return false;
   }
@@ -438,7 +437,7 @@ export class SourceTracker {
   /** See `TipTracker.checkHistory`. */
   async checkHistory(recordedCommit: string): Promise<boolean> {
     const { isRollback, revision } = this.target;
-    const isEarlier = isRollback || findPin(this.#facts) !== undefined;
+    const isEarlier = isRollback || this.#pin !== undefined;
     return this.#tip.checkHistory(recordedCommit, isEarlier ? undefined : (revision?.commit ?? ""));
   }
 
@@ -450,12 +449,12 @@ export class SourceTracker {
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
     if (declaresChildren(this.#setup.config)) await this.#deps.state.read();
-    const [active, wasPinned] = [activeOf(this.#facts), findPin(this.#facts) !== undefined];
+    const [active, wasPinned] = [activeOf(this.#facts), this.#pin !== undefined];
     const mustRecheckScopes = active !== undefined && (await loader.hasGuessedScopes(active));
     if (mustRecheckScopes && !wasPinned) await tip.renderAgain(active);
     await tip.load({
       isForced: !wasPinned && !inputs.isActive,
-      isIdle: active === undefined && this.pins.requestedRollback === undefined,
+      isIdle: active === undefined && this.holds.rollback.requested === undefined,
     });
     // A render may have found other unpinned inputs. They must become the current ones.
     if (this.#allowsUnpinned && tip.rendered === undefined && (await this.#refreshInputs())) {
@@ -463,13 +462,17 @@ export class SourceTracker {
     }
     await this.changes.update(tip.commit, tip.result);
     let facts = await this.#gatherFacts(!mustRecheckScopes);
-    if (wasPinned && findPin(facts) === undefined) {
+    if (wasPinned && findPin(facts.holds) === undefined) {
       facts = await this.#leavePin(facts, !mustRecheckScopes);
     }
     const { newest, isNewestTip } = tip;
-    await this.pins.upgradeHold.review(this.#isFinal(newest) ? newest : undefined, findPin(facts));
+    await this.holds.upgrade.review(
+      this.#isFinal(newest) ? newest : undefined,
+      findPin(facts.holds),
+    );
     facts = { ...facts, newest, isNewestTip, parent: this.#deps.parentPin() };
-    this.#setFacts(this.pins.onChosen(facts, activeOf(facts)));
+    this.#isActivated = true;
+    this.#setFacts({ ...facts, origin: findOrigin(facts, this.#setup.config) });
   }
 
   /** @returns whether an input has changed. */
@@ -502,28 +505,53 @@ export class SourceTracker {
   }
 
   async #gatherFacts(mayReuse: boolean): Promise<Facts> {
-    let facts: Facts = { ...this.pins.readFacts(), newest: this.#tip.newest, isNewestTip: false };
-    for (let need = this.#findNeed(facts); need !== undefined; need = this.#findNeed(facts)) {
-      facts = { ...facts, ...(await this.#provide(need, facts, mayReuse)) };
-    }
-    return facts;
+    const { parentPin, state } = this.#deps;
+    const known = {
+      stack: this.#setup.config,
+      rollouts: state.rollouts,
+      childRollouts: state.current?.content.childRollouts,
+      parent: parentPin(),
+    };
+    const reviewed = await this.holds.review(async (isRolledBack) => {
+      if (this.#tip.newest === undefined && !isRolledBack) await this.#tip.loadLastGood();
+      return this.#tip.newest;
+    });
+    const pinned = await this.#loadPinned(findPin(reviewed.holds), mayReuse);
+    return { ...known, ...reviewed, pinned, isNewestTip: false };
   }
 
-  #findNeed(facts: Facts): TargetNeed | undefined {
-    return chooseTarget({ ...facts, ...this.#readLatestFacts(facts) }).need;
+  get #pin(): StackHold | undefined {
+    return findPin(this.#facts.holds);
   }
 
-  async #provide(need: TargetNeed, facts: Facts, mayReuse: boolean): Promise<Partial<Facts>> {
-    if (need.type === "last-good") {
-      await this.#tip.loadLastGood();
-      return { newest: this.#tip.newest, wasLastGoodRead: true };
+  /** On failure, sets the stack's error and returns `undefined`. */
+  async #loadPinned(
+    pin: StackHold | undefined,
+    mayReuse: boolean,
+  ): Promise<LoadedRevision | undefined> {
+    const { errors } = this.#deps;
+    const { config, ports } = this.#setup;
+    const { at, cause } = pin ?? {};
+    const failure = this.#loadFailure;
+    if (failure && isSameRevision(failure.at, at) && ports.clock.now() < failure.untilMs)
+      return undefined;
+    this.#loadFailure = undefined;
+    try {
+      const known = mayReuse && isSameRevision(this.#pin?.at, at) ? this.#facts.pinned : undefined;
+      const revision = at && (known ?? (await this.loader.load(at, cause === "rollback")));
+      errors.clear("pin");
+      return revision;
+    } catch (error) {
+      if (!(error instanceof SourceError) || at === undefined) throw error;
+      this.#loadFailure = { at, untilMs: ports.clock.now() + LOAD_RETRY_MS };
+      const commit = shortCommit(at.commit);
+      const message =
+        cause === "rollback"
+          ? `cannot roll back to ${commit}, so nothing is applied: ${error.message}. Choose another commit, or run: lockstep resume ${config.name}`
+          : `cannot stay at ${commit}, so nothing is applied until a window opens: ${error.message}`;
+      errors.set("pin", { code: error.code, message });
+      return undefined;
     }
-    const { pinned } = this.#facts;
-    if (need.type === "pinned" && mayReuse && pinned?.revision !== undefined) {
-      const { commit, inputs } = pinned.at;
-      if (commit === need.at.commit && inputs === need.at.inputs) return { pinned };
-    }
-    return this.pins.provide(need, facts);
   }
 
   /** Whether the revision is the tip, with inputs that are known for certain. */
@@ -536,12 +564,13 @@ export class SourceTracker {
     );
   }
 
-  #readLatestFacts(facts: Facts): LatestFacts {
+  #readLatestFacts(): LatestFacts {
     const { commit, state } = this.#tip;
     const isHeldByParent = this.#deps.errors.get("source")?.code === "held-by-parent";
     return {
       tip: { commit, state, ...(isHeldByParent && { isHeldByParent }) },
-      hasRollbackChanged: this.pins.hasRollbackChanged(facts),
+      isActivated: this.#isActivated,
+      hasRollbackChanged: this.holds.rollback.hasChangedSince(this.#facts),
       awaitsParentCommit: this.#deps.awaitsParentCommit(),
       isChartProvisional: this.chart.isProvisional,
     };
@@ -560,15 +589,27 @@ export class SourceTracker {
   }
 
   #deactivate(): void {
-    const { pinned } = this.#facts;
     this.#tip.forgetRevisions();
-    this.#setFacts({
-      ...this.#facts,
-      newest: undefined,
-      wasLastGoodRead: true,
-      ...(pinned && { pinned: { ...pinned, revision: undefined } }),
-    });
+    this.#setFacts({ ...this.#facts, newest: undefined, pinned: undefined });
   }
+}
+
+function isSameRevision(a: CommitWithInputs | undefined, b: CommitWithInputs | undefined): boolean {
+  return a?.commit === b?.commit && a?.inputs === b?.inputs;
+}
+
+/** What the children's declarations were rendered from. Those of a stack that is rolled back get the newest. */
+function findOrigin(facts: Facts, config: StackConfig): DeclarationsOrigin | undefined {
+  const revision = (findHold(facts.holds, "rollback") && facts.newest) ?? activeOf(facts);
+  if (revision === undefined || !declaresChildren(config)) return undefined;
+  const { helm, kustomize, commonMetadata, substitute, children, parent } = config;
+  const { chart, unpinned = [] } = revision.inputs.helm;
+  // A child's settings are left out, because the origins of its ancestors determine them.
+  const settings = parent ? [] : [helm, kustomize, commonMetadata, substitute, children];
+  return {
+    declared: [revision.commit, chart, ...settings, ...unpinned],
+    inputs: revision.inputsId,
+  };
 }
 
 /** @param _retained When it changes, the renderers do, and what they have cached is dropped. */

@@ -1,25 +1,17 @@
+import { dequal } from "dequal";
 import {
-  parseRollback,
+  keepsRollback,
   rollbackKeyOf,
   type StoredRollback,
-} from "../../core/state/records/stored-rollback.ts";
-import { findChildTarget, listUndoneInChild } from "../../core/state/rollback/child-rollback.ts";
-import { findEnds, storeRollback } from "../../core/state/rollback/rollback-target.ts";
-import { withChildrenOnly } from "../../core/state/rollback/tree-history.ts";
-import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
-import type { CommitWithInputs, ParentRollback, PinForChildren } from "../../core/target/facts.ts";
-import type { StackSetup } from "../runtime/setup.ts";
-import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { type Comparer, isKnownUnchanged } from "./comparer.ts";
-import type { LoadedRevision } from "./revision.ts";
-import type { RevisionLoader } from "./revision-loader.ts";
-
-interface Deps {
-  readonly state: Pick<InheritingStateStore, "current" | "rollouts" | "hasResumed" | "write">;
-  readonly parentPin: () => PinForChildren | undefined;
-  readonly comparer: Pick<Comparer, "compareCommits">;
-  readonly loader: Pick<RevisionLoader, "digestContent">;
-}
+} from "../../../core/state/holds/stored-rollback.ts";
+import { findChildTarget, listUndoneInChild } from "../../../core/state/rollback/child-rollback.ts";
+import { findEnds, storeRollback } from "../../../core/state/rollback/rollback-target.ts";
+import { withChildrenOnly } from "../../../core/state/rollback/tree-history.ts";
+import type { CommitWithInputs, RolloutRecord } from "../../../core/state/status/rollout-record.ts";
+import type { ParentRollback } from "../../../core/target/facts.ts";
+import { isKnownUnchanged } from "../../source/comparer.ts";
+import type { LoadedRevision } from "../../source/revision.ts";
+import type { HoldContext } from "./context.ts";
 
 interface ChildTip {
   /** Empty if the child has got none since the agent started. */
@@ -33,21 +25,20 @@ interface ChildTip {
  * Git ends that like any other, and so does `lockstep resume` of the parent.
  */
 export class ParentRollbackFollower {
-  readonly #setup: Pick<StackSetup, "config">;
-  readonly #deps: Deps;
+  readonly #context: HoldContext;
   /** The request for which the child has found nothing to undo, as far as it can tell without Git. */
   #postponed: string | undefined;
 
-  constructor(setup: Pick<StackSetup, "config">, deps: Deps) {
-    this.#setup = setup;
-    this.#deps = deps;
+  constructor(context: HoldContext) {
+    this.#context = context;
   }
 
   /** The parent's rollback, until this child has stored its answer. */
   get openRequest(): ParentRollback | undefined {
-    const { request } = this.#deps.parentPin() ?? {};
-    if (request === undefined || this.#setup.config.parent?.isRemoved === true) return undefined;
-    const answered = this.#deps.state.current?.content.answeredRollback;
+    const { request } = this.#context.parentPin() ?? {};
+    if (request === undefined || this.#context.setup.config.parent?.isRemoved === true)
+      return undefined;
+    const answered = this.#context.state.current?.content.answeredRollback;
     return answered === keyOf(request) ? undefined : request;
   }
 
@@ -60,8 +51,8 @@ export class ParentRollbackFollower {
 
   /** Whether the child has found that it need not follow the rollback that began at `since`. */
   staysOutOf(since: string): boolean {
-    const { answeredRollback = "", rollback } = this.#deps.state.current?.content ?? {};
-    return answeredRollback.startsWith(`${since} `) && parseRollback(rollback)?.since !== since;
+    const { answeredRollback = "", rollback } = this.#context.state.current?.content ?? {};
+    return answeredRollback.startsWith(`${since} `) && rollback?.since !== since;
   }
 
   /**
@@ -69,11 +60,10 @@ export class ParentRollbackFollower {
    * @throws {ClusterError}
    */
   async update(tip: ChildTip): Promise<boolean> {
-    const { state } = this.#deps;
+    const { state } = this.#context;
     const request = this.openRequest;
-    const text = state.current?.content.rollback;
-    const stored = parseRollback(text);
-    const isResumed = stored !== undefined && state.hasResumed(stored);
+    const stored = state.current?.content.rollback;
+    const isResumed = stored !== undefined && this.#isResumed(stored);
     if (request === undefined && !isResumed) return false;
     const answer = request && (await this.#answer(request, stored, isResumed, tip));
     // A comparison may take long enough for the parent to be resumed.
@@ -85,12 +75,23 @@ export class ParentRollbackFollower {
     }
     const mark = key !== undefined && { answeredRollback: key };
     return state.write((latest) => {
-      if (latest.rollback !== text) return {};
+      if (!dequal(latest.rollback, stored)) return {};
       return {
         ...mark,
-        rollback: "",
+        rollback: undefined,
         ...(answer && storeRollback(answer, this.#rollouts, latest)),
       };
+    });
+  }
+
+  /** Whether an ancestor asked for this rollback, and a user has since resumed or replaced that one. */
+  #isResumed({ inheritedFrom = "", since }: StoredRollback): boolean {
+    const { setup, state } = this.#context;
+    const { lineage = [] } = setup.config.parent ?? {};
+    const index = lineage.indexOf(inheritedFrom);
+    return (index < 0 ? [] : lineage.slice(index)).some((name) => {
+      const content = state.contentOf(name);
+      return content !== undefined && !keepsRollback(content, since);
     });
   }
 
@@ -150,7 +151,7 @@ export class ParentRollbackFollower {
 
   /** If the child's history no longer reaches back so far, the parent's commit has its files. */
   #findForgottenTarget({ rollback }: ParentRollback): CommitWithInputs | undefined {
-    const isTruncated = (this.#deps.state.rollouts.at(-1)?.number ?? 1) > 1;
+    const isTruncated = (this.#context.state.rollouts.at(-1)?.number ?? 1) > 1;
     return isTruncated && this.#sharesCommit ? { commit: rollback.to } : undefined;
   }
 
@@ -160,7 +161,7 @@ export class ParentRollbackFollower {
     { commit: tip, newest }: ChildTip,
     last: RolloutRecord,
   ): Promise<CommitWithInputs | undefined> {
-    const { loader } = this.#deps;
+    const { loader } = this.#context;
     if (newest === undefined) return undefined;
     const { declarations, desired } = newest.checkout;
     const commit = tip || newest.commit;
@@ -181,7 +182,7 @@ export class ParentRollbackFollower {
     if (isDeclarationChanged || !this.#sharesCommit) return isDeclarationChanged;
     const options = { ignoresSuffix: true, cannotWait: true };
     const target = history?.kept[0]?.commit ?? rollback.to;
-    return !isKnownUnchanged(await this.#deps.comparer.compareCommits(target, commit, options));
+    return !isKnownUnchanged(await this.#context.comparer.compareCommits(target, commit, options));
   }
 
   #rollbackOf(
@@ -197,17 +198,17 @@ export class ParentRollbackFollower {
       ...(requestedBy !== undefined && { requestedBy }),
       ...(automatic && { automatic }),
       ...(oneStep && { oneStep }),
-      inheritedFrom: rollback.inheritedFrom ?? this.#setup.config.parent?.name ?? "",
+      inheritedFrom: rollback.inheritedFrom ?? this.#context.setup.config.parent?.name ?? "",
     };
   }
 
   get #rollouts(): readonly RolloutRecord[] {
-    const { current, rollouts } = this.#deps.state;
+    const { current, rollouts } = this.#context.state;
     return withChildrenOnly(rollouts, current?.content.childRollouts);
   }
 
   get #sharesCommit(): boolean {
-    return this.#setup.config.parent?.sharesCommit === true;
+    return this.#context.setup.config.parent?.sharesCommit === true;
   }
 }
 

@@ -39,10 +39,10 @@ const holdSchema = z.object({
 });
 
 /** Which objects stay as the previous version of the agent left them. */
-export type StoredHold = ReadonlyOutput<typeof holdSchema>;
+export type StoredUpgradeHold = ReadonlyOutput<typeof holdSchema>;
 
 /** A hold of every object, from the first tip that the agent sees. */
-export const FULL_HOLD: StoredHold = { released: [], refused: [], differing: [], done: [] };
+export const FULL_HOLD: StoredUpgradeHold = { released: [], refused: [], differing: [], done: [] };
 
 const upgradeSchema = z.object({
   /** The commit at which the hold began. */
@@ -60,7 +60,7 @@ export function parseUpgrade(text = ""): StoredUpgrade {
 }
 
 /** Returns the test for whether the hold covers an object. */
-export function coverageOf({ only, released }: StoredHold): (key: string) => boolean {
+export function coverageOf({ only, released }: StoredUpgradeHold): (key: string) => boolean {
   const [candidates, free] = [only && new Set(only), new Set(released)];
   return (key) => candidates?.has(key) !== false && !free.has(key);
 }

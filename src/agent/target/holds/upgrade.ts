@@ -3,59 +3,35 @@ import {
   findChildrenWithChangedDeclaration,
   manifestsByKey,
   pairChangedManifests,
-} from "../../core/changes/content.ts";
-import type { Manifest } from "../../core/manifests/manifest.ts";
-import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
-import type { Snapshot } from "../../core/plan/model/snapshot.ts";
+} from "../../../core/changes/content.ts";
+import type { Manifest } from "../../../core/manifests/manifest.ts";
+import { SourceError, tolerate } from "../../../core/model/base/errors.ts";
+import { memoize } from "../../../core/model/base/memoize.ts";
+import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
 import {
   listHooks,
   narrowHold,
   type ReviewedPass,
   withReleased,
-} from "../../core/plan/upgrade/narrowing.ts";
-import { findReinstallTime } from "../../core/rollout/hooks/state.ts";
+} from "../../../core/plan/upgrade/narrowing.ts";
+import { findReinstallTime } from "../../../core/rollout/hooks/state.ts";
 import {
   coverageOf,
   FULL_HOLD,
   HELD_KEYS_MAX,
   parseUpgrade,
-  type StoredHold,
   type StoredUpgrade,
-} from "../../core/state/migration/upgrade-record.ts";
-import type { StackStatus } from "../../core/state/status/status-document.ts";
-import { hasUpgradeHold, isTipRejected } from "../../core/state/status/status-predicates.ts";
-import type { CommitWithInputs } from "../../core/target/facts.ts";
-import type { Pin } from "../../core/target/target.ts";
-import { reuseIfEqual } from "../runtime/reuse.ts";
-import type { StackSetup } from "../runtime/setup.ts";
-import type { WorkQueue } from "../runtime/work-queue.ts";
-import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import type { Checkout } from "./checkout.ts";
-import type { Comparer } from "./comparer.ts";
-import type { StackInputs } from "./inputs.ts";
-import type { LoadedRevision } from "./revision.ts";
-import type { RevisionLoader } from "./revision-loader.ts";
-import type { RevisionRestorer } from "./revision-restorer.ts";
-
-export interface UpgradeHoldDeps {
-  readonly state: Pick<
-    InheritingStateStore,
-    "current" | "isWritable" | "rollouts" | "suspension" | "syncsSinceUpgrade" | "write"
-  >;
-  readonly queue: Pick<WorkQueue, "requestPass">;
-  /** Whether Git has changed the declaration of the stack, or of an ancestor, since the upgrade. */
-  readonly compareDeclarations: () => "same" | "changed" | "unknown";
-  /** Whether the parent's hold covers this child's install or removal. `undefined` until it is known. */
-  readonly isHeldByParent: () => boolean | undefined;
-}
-
-interface Deps extends UpgradeHoldDeps {
-  readonly inputs: Pick<StackInputs, "current" | "find">;
-  readonly comparer: Pick<Comparer, "render">;
-  readonly loader: Pick<RevisionLoader, "findLastGood" | "load">;
-  readonly restorer: Pick<RevisionRestorer, "list" | "read">;
-}
+  type StoredUpgradeHold,
+} from "../../../core/state/holds/upgrade-record.ts";
+import type { CommitWithInputs } from "../../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../../core/state/status/status-document.ts";
+import { hasUpgradeHold, isTipRejected } from "../../../core/state/status/status-predicates.ts";
+import type { StackHold } from "../../../core/target/holds.ts";
+import { reuseIfEqual } from "../../runtime/reuse.ts";
+import type { Checkout } from "../../source/checkout.ts";
+import type { LoadedRevision } from "../../source/revision.ts";
+import type { HoldContext } from "./context.ts";
+import { findSuspension } from "./stored.ts";
 
 type Applied = NonNullable<Snapshot["upgrade"]>["applied"];
 
@@ -65,23 +41,27 @@ type Applied = NonNullable<Snapshot["upgrade"]>["applied"];
  * Async methods throw `ClusterError`.
  */
 export class UpgradeHold {
-  /** Whether the last review must be repeated, because an earlier commit could not be read. */
-  hasComparisonFailed = false;
-  readonly #setup: Pick<StackSetup, "config">;
-  readonly #deps: Deps;
+  readonly #context: HoldContext;
   readonly #toSnapshot = memoize(toSnapshot);
-  #stored: { readonly text?: string | undefined; readonly record: StoredUpgrade } = { record: {} };
+  /** Whether the last review must be repeated, because an earlier commit could not be read. */
+  #isUndecided = false;
+  #stored: StoredUpgrade | undefined;
   /** The record after the last review. Only the leader stores it. */
   #record: StoredUpgrade = {};
   /** The tip for which the record is up to date, and whether the stack runs it. */
   #reviewed: { readonly tip: LoadedRevision; readonly isActive: boolean } | undefined;
-  #reviewedPin: Pin | undefined;
+  #reviewedRollback: CommitWithInputs | undefined;
   #applied: Applied | undefined;
   #changedChildren: { readonly commit: string; readonly names: readonly string[] } | undefined;
 
-  constructor(setup: Pick<StackSetup, "config">, deps: Deps) {
-    this.#setup = setup;
-    this.#deps = deps;
+  constructor(context: HoldContext) {
+    this.#context = context;
+  }
+
+  get hold(): StackHold<"upgrade"> | undefined {
+    const { hold } = this.#record;
+    const content = hold?.differing.length ? hold.stored : undefined;
+    return hold && { cause: "upgrade", content, isUndecided: this.#isUndecided };
   }
 
   get forPlanner(): Pick<Snapshot, "upgrade" | "upgradedAt"> {
@@ -89,20 +69,21 @@ export class UpgradeHold {
     return { upgrade: hold && this.#toSnapshot(hold, this.#applied), upgradedAt: from };
   }
 
-  /** The `content` of the stored revision that held objects run. */
-  get storedContent(): string | undefined {
-    const { differing = [], stored } = this.#record.hold ?? {};
-    return differing.length > 0 ? stored : undefined;
+  /** How often someone has synced the stack or an ancestor since the upgrade. */
+  get syncCount(): number {
+    const { setup, state } = this.#context;
+    const names = [...(setup.config.parent?.lineage ?? []), setup.config.name];
+    return names.reduce((sum, each) => sum + (state.contentOf(each)?.upgrade?.syncs ?? 0), 0);
   }
 
   /**
    * The children that may be installed or removed even if Git has not changed their declaration. For the
    * others, only the new rules would ask for that. `undefined` until the state has been read.
    */
-  get exemptChildren(): StoredHold["busyChildren"] {
+  get exemptChildren(): StoredUpgradeHold["busyChildren"] {
     const { hold } = this.#record;
     if (hold !== undefined) return hold.busyChildren ?? [];
-    return this.#deps.state.current && "all";
+    return this.#context.state.current && "all";
   }
 
   /** Whether what is held is a change from Git, for which dependent stacks must go on waiting. */
@@ -120,13 +101,13 @@ export class UpgradeHold {
    * Releases the objects that Git or a rollback has changed.
    * @param tip `undefined` while the tip and its inputs are not known for certain.
    */
-  async review(tip: LoadedRevision | undefined, pin: Pin | undefined): Promise<void> {
+  async review(tip: LoadedRevision | undefined, pin: StackHold | undefined): Promise<void> {
     this.#readStored();
     const record = this.#withParentHold(tip);
     if (record.hold === undefined) return;
     this.#reviewed &&= { ...this.#reviewed, isActive: false };
     const hold = await this.#assess(record.hold, tip, pin);
-    this.hasComparisonFailed = hold === "unknown";
+    this.#isUndecided = hold === "unknown";
     if (hold !== "unknown" && tip && !pin) this.#reviewed = { tip, isActive: true };
     const next = this.#followSync(hold === "unknown" ? record.hold : hold, pin);
     this.#applied ??= await this.#readApplied(next);
@@ -138,13 +119,13 @@ export class UpgradeHold {
     const { hold } = this.#record;
     if (hold === undefined) return;
     const { tip, isActive } = this.#reviewed ?? {};
-    let next: StoredHold | undefined = hold;
+    let next: StoredUpgradeHold | undefined = hold;
     if (hold.isReviewed !== true && isTipRejected(status)) next = this.#followUser(hold);
     else if (isActive && pass && pass.plan.revision === tip?.commit) {
       next = narrowHold(hold, { ...pass, status });
     }
     if (next === undefined) [this.#reviewed, this.#applied] = [undefined, undefined];
-    if (await this.#update({ ...this.#record, hold: next })) this.#deps.queue.requestPass();
+    if (await this.#update({ ...this.#record, hold: next })) this.#context.queue.requestPass();
   }
 
   /**
@@ -159,7 +140,7 @@ export class UpgradeHold {
     const { from = commit } = this.#record;
     if (from === commit) return [];
     if (this.#changedChildren?.commit !== commit) {
-      const { comparer, inputs } = this.#deps;
+      const { comparer, inputs } = this.#context;
       const isNeeded = mayRender || typeof this.exemptChildren === "object";
       const before = isNeeded ? await comparer.render(from, inputs.current) : "unknown";
       if (before === "unknown") return before;
@@ -171,42 +152,39 @@ export class UpgradeHold {
   }
 
   #readStored(): void {
-    const { current } = this.#deps.state;
-    if (current === undefined || current.content.upgrade === this.#stored.text) return;
-    const { upgrade: text } = current.content;
-    const record = parseUpgrade(text);
-    // `sync` changes the text too, and keeps the hold.
-    const isSameHold = dequal(record.hold, this.#stored.record.hold);
+    const { current } = this.#context.state;
+    if (current === undefined || current.content.upgrade === this.#stored) return;
+    const { upgrade: record = {} } = current.content;
+    // `sync` changes the record too, and keeps the hold.
+    const isSameHold = dequal(record.hold, this.#stored?.hold);
     this.#record = isSameHold
       ? { ...this.#record, ...(record.syncs && { syncs: record.syncs }) }
       : record;
     if (!isSameHold) [this.#reviewed, this.#applied] = [undefined, undefined];
-    this.#stored = { text, record };
+    this.#stored = current.content.upgrade;
   }
 
   /** Stores the record. @returns whether it has changed. */
   async #update(
     next: { [Key in keyof StoredUpgrade]: StoredUpgrade[Key] | undefined },
   ): Promise<boolean> {
-    const { state } = this.#deps;
+    const { state } = this.#context;
     const previous = this.#record;
     // A hold with a new identity would make the planner plan every object again.
     this.#record = reuseIfEqual(previous, parseUpgrade(JSON.stringify(next)));
-    const { text, record } = this.#stored;
+    const [stored, upgrade] = [this.#stored, this.#record];
     // A longer list stays in memory, and a restart finds it again from the stored commit.
     const fits = (next.hold?.released.length ?? 0) <= HELD_KEYS_MAX;
-    if (fits && state.isWritable && !dequal(record, this.#record)) {
-      const upgrade = JSON.stringify(this.#record);
-      if (await state.write((newest) => (newest.upgrade === text ? { upgrade } : {}))) {
-        this.#stored = { text: upgrade, record: this.#record };
-      }
+    if (fits && !dequal(stored ?? {}, upgrade)) {
+      const isWritten = await state.write((it) => (dequal(it.upgrade, stored) ? { upgrade } : {}));
+      if (isWritten) this.#stored = upgrade;
     }
     return this.#record !== previous;
   }
 
   /** The record, with a hold if this is a child that only the new rules find in its parent's commit. */
   #withParentHold(tip: LoadedRevision | undefined): StoredUpgrade {
-    const { compareDeclarations, isHeldByParent, state } = this.#deps;
+    const { compareDeclarations, isHeldByParent, state } = this.#context;
     const { from, hold } = this.#record;
     const isNew = (from ?? hold) === undefined && state.current?.content.revision === "";
     const isHeld = isNew && tip && isHeldByParent() === true && compareDeclarations() !== "changed";
@@ -214,17 +192,17 @@ export class UpgradeHold {
   }
 
   /** A sync that cannot apply the tip releases nothing, or the difference would follow unasked after `resume`. */
-  #followSync(hold: StoredHold, pin: Pin | undefined): StoredHold {
-    const { suspension, syncsSinceUpgrade: syncs } = this.#deps.state;
+  #followSync(hold: StoredUpgradeHold, pin: StackHold | undefined): StoredUpgradeHold {
+    const syncs = this.syncCount;
     if (syncs <= (hold.missedSyncs ?? 0)) return hold;
-    const isPaused = suspension !== undefined || pin?.cause === "rollback";
+    const isPaused = findSuspension(this.#context) !== undefined || pin?.cause === "rollback";
     if (isPaused) return { ...hold, missedSyncs: syncs };
     return hold.isReviewed ? releaseAll(hold) : hold;
   }
 
   /** Only a user can end a rejection, so whatever differs from the running revision afterwards is their change. */
-  #followUser(hold: StoredHold): StoredHold | undefined {
-    const { current, rollouts } = this.#deps.state;
+  #followUser(hold: StoredUpgradeHold): StoredUpgradeHold | undefined {
+    const { current, rollouts } = this.#context.state;
     if (hold.commit === undefined || current === undefined) return hold;
     const { isAhead: _, ...others } = hold;
     const { revision: commit } = current.content;
@@ -232,20 +210,23 @@ export class UpgradeHold {
   }
 
   async #assess(
-    hold: StoredHold,
+    hold: StoredUpgradeHold,
     tip: LoadedRevision | undefined,
-    pin: Pin | undefined,
-  ): Promise<StoredHold | "unknown"> {
-    const { current } = this.#deps.state;
+    pin: StackHold | undefined,
+  ): Promise<StoredUpgradeHold | "unknown"> {
+    const { current } = this.#context.state;
     // A stack that is installed again has no running objects to protect.
     const reinstalledAtMs = findReinstallTime(current?.content.hooks ?? "") ?? 0;
     if (reinstalledAtMs > (hold.reinstalledAtMs ?? 0)) return releaseAll(hold);
-    if (this.#setup.config.parent?.isRemoved === true) return this.#assessRemoval(hold);
+    if (this.#context.setup.config.parent?.isRemoved === true) return this.#assessRemoval(hold);
     if (pin) return this.#assessPin({ ...(tip && { commit: tip.commit }), ...hold }, pin);
     return tip ? this.#assessTip(hold, tip) : hold;
   }
 
-  async #assessTip(hold: StoredHold, tip: LoadedRevision): Promise<StoredHold | "unknown"> {
+  async #assessTip(
+    hold: StoredUpgradeHold,
+    tip: LoadedRevision,
+  ): Promise<StoredUpgradeHold | "unknown"> {
     const begun = hold.isReviewed ? hold : await this.#begin(hold, tip);
     if (begun === "unknown") return begun;
     const { commit = tip.commit, inputs } = begun;
@@ -257,20 +238,26 @@ export class UpgradeHold {
   }
 
   /** The tip's changes count once the stack runs it. Those of a rollback count at once. */
-  async #assessPin(hold: StoredHold, pin: Pin): Promise<StoredHold | "unknown"> {
-    const [running] = this.#deps.state.rollouts;
-    const isNewRollback = pin.cause === "rollback" && !dequal(pin, this.#reviewedPin);
+  async #assessPin(
+    hold: StoredUpgradeHold,
+    pin: StackHold,
+  ): Promise<StoredUpgradeHold | "unknown"> {
+    const [running] = this.#context.state.rollouts;
+    const isNewRollback = pin.cause === "rollback" && !dequal(pin.at, this.#reviewedRollback);
     if (!isNewRollback || !pin.at || !running) return hold;
     const changed = await this.#listChanges(running, pin.at);
     if (changed === "unknown") return changed;
-    this.#reviewedPin = pin;
+    this.#reviewedRollback = pin.at;
     return withChanges(hold, changed);
   }
 
   /** A removed child has no content of its own, so its parent knows whether Git has removed it. */
-  #assessRemoval(hold: StoredHold): StoredHold | "unknown" {
+  #assessRemoval(hold: StoredUpgradeHold): StoredUpgradeHold | "unknown" {
     if (hold.isReviewed) return hold.isRemoved ? hold : releaseAll(hold);
-    const [isHeld, declaration] = [this.#deps.isHeldByParent(), this.#deps.compareDeclarations()];
+    const [isHeld, declaration] = [
+      this.#context.isHeldByParent(),
+      this.#context.compareDeclarations(),
+    ];
     if (isHeld === false || declaration === "changed") return releaseAll(hold);
     const isKnown = isHeld === true && declaration === "same";
     return isKnown ? { ...hold, isReviewed: true, isRemoved: true } : "unknown";
@@ -280,8 +267,11 @@ export class UpgradeHold {
    * The new rules may read the inputs differently too. So those of the first render are the baseline, unless Git has
    * changed the declaration since the upgrade.
    */
-  async #begin(hold: StoredHold, tip: LoadedRevision): Promise<StoredHold | "unknown"> {
-    const { compareDeclarations, state } = this.#deps;
+  async #begin(
+    hold: StoredUpgradeHold,
+    tip: LoadedRevision,
+  ): Promise<StoredUpgradeHold | "unknown"> {
+    const { compareDeclarations, state } = this.#context;
     const declaration = compareDeclarations();
     if (declaration === "unknown") return declaration;
     const running = state.current?.content.revision ?? "";
@@ -313,7 +303,7 @@ export class UpgradeHold {
 
   /** If the new rules refuse a revision, or Git has lost it, the stored one takes its place. */
   async #render(at: CommitWithInputs): Promise<Checkout | "unknown" | undefined> {
-    const { comparer, inputs, loader } = this.#deps;
+    const { comparer, inputs, loader } = this.#context;
     const result = await comparer.render(
       at.commit,
       (await inputs.find(at.inputs)) ?? inputs.current,
@@ -323,8 +313,11 @@ export class UpgradeHold {
   }
 
   /** Compares what the previous agent stored with the new render, which will replace it as the newest revision. */
-  async #withDiffering(hold: StoredHold, { checkout }: LoadedRevision): Promise<StoredHold> {
-    const stored = (await this.#deps.loader.findLastGood())?.content;
+  async #withDiffering(
+    hold: StoredUpgradeHold,
+    { checkout }: LoadedRevision,
+  ): Promise<StoredUpgradeHold> {
+    const stored = (await this.#context.loader.findLastGood())?.content;
     const before = await this.#readManifests(stored);
     const [covers, refused] = [coverageOf(hold), new Set(hold.refused)];
     const found = [...manifestsByKey(checkout)].flatMap(([key, { body, digest }]) => {
@@ -339,13 +332,13 @@ export class UpgradeHold {
     return { ...hold, differing, ...(hasAll && { stored }) };
   }
 
-  async #readApplied({ differing, stored }: StoredHold): Promise<Applied> {
+  async #readApplied({ differing, stored }: StoredUpgradeHold): Promise<Applied> {
     const manifests = await this.#readManifests(stored);
     return new Map(differing.map((key) => [key, manifests.get(key) ?? "lost"]));
   }
 
   async #readManifests(content: string | undefined): Promise<ReadonlyMap<string, Manifest>> {
-    const { restorer } = this.#deps;
+    const { restorer } = this.#context;
     const entry = content && (await restorer.list()).findLast((each) => each.content === content);
     const revision = entry ? await restorer.read(entry) : undefined;
     return revision === undefined ? new Map() : manifestsByKey(revision.checkout);
@@ -353,16 +346,19 @@ export class UpgradeHold {
 }
 
 /** The hold with nothing left to hold. It stays until the objects that differ are applied. */
-function releaseAll(hold: StoredHold): StoredHold {
+function releaseAll(hold: StoredUpgradeHold): StoredUpgradeHold {
   return { ...hold, isReviewed: true, only: [], released: [] };
 }
 
-function withChanges(hold: StoredHold, changed: readonly string[] | "all"): StoredHold {
+function withChanges(
+  hold: StoredUpgradeHold,
+  changed: readonly string[] | "all",
+): StoredUpgradeHold {
   return changed === "all" ? releaseAll(hold) : withReleased(hold, changed);
 }
 
 function toSnapshot(
-  hold: StoredHold,
+  hold: StoredUpgradeHold,
   applied: Applied | undefined,
 ): NonNullable<Snapshot["upgrade"]> {
   return {

@@ -5,7 +5,7 @@ import { compareText } from "../../core/model/base/text.ts";
 import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import { hasChanges } from "../../core/report/history/observation.ts";
-import { parseHeldDeclarations } from "../../core/state/records/held-declarations.ts";
+import { rollbackKeyOf } from "../../core/state/holds/stored-rollback.ts";
 import { findEntry, PARTIAL, selectEntriesToKeep } from "../../core/target/stored-revisions.ts";
 import { AppliedCommits } from "../revisions/applied-commits.ts";
 import type { KeptValueStore } from "../revisions/kept-values.ts";
@@ -14,13 +14,13 @@ import type { StoredRevision } from "../revisions/restoration.ts";
 import type { RevisionUse } from "../revisions/retention.ts";
 import type { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import type { EarlierManifests } from "../source/earlier-manifests.ts";
+import type { Inputs } from "../source/input-history.ts";
+import { type StackInputs, settingsOf } from "../source/inputs.ts";
+import type { LoadedRevision } from "../source/revision.ts";
+import type { RevisionLoader } from "../source/revision-loader.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import type { EarlierManifests } from "./earlier-manifests.ts";
-import type { Inputs } from "./input-history.ts";
-import { type StackInputs, settingsOf } from "./inputs.ts";
-import type { Pins } from "./pins.ts";
-import type { LoadedRevision } from "./revision.ts";
-import type { RevisionLoader } from "./revision-loader.ts";
+import { StackHolds } from "./holds/list.ts";
 
 interface Deps {
   readonly store: RevisionStore<Inputs>;
@@ -29,7 +29,7 @@ interface Deps {
   readonly loader: Pick<RevisionLoader, "digestContent" | "history">;
   readonly earlierManifests: Pick<EarlierManifests, "takeRendered">;
   readonly keptValues: Pick<KeptValueStore, "text" | "isUnsaved" | "markSaved">;
-  readonly pins: Pick<Pins, "requestedRollback" | "upgradeHold">;
+  readonly holds: Pick<StackHolds, "rollback" | "upgrade">;
 }
 
 /** Stores the revision that a stack runs, and says which earlier ones are still needed. */
@@ -67,17 +67,24 @@ export class RevisionKeeper {
    * @throws {ClusterError}
    */
   async keep(revision: LoadedRevision, plan: Plan, isUrgent: boolean): Promise<void> {
-    const { keptValues, loader, pins, state, store } = this.#deps;
+    const { keptValues, holds, loader, state, store } = this.#deps;
     const { config } = this.#setup;
     const { revision: recordedCommit, rollouts } = (state.current ?? (await state.read())).content;
-    const rollback = pins.requestedRollback;
+    const rollback = holds.rollback.requested;
     const rendered = this.#deps.earlierManifests.takeRendered();
     const { text: values } = keptValues;
     if (recordedCommit !== revision.commit && this.#isIdleRestart(revision, plan)) return;
     const held = [...this.#findHeld(plan.objects), ...this.#trackSlowWrites(plan)];
     this.#commits.update(plan);
     const counts = [held.length, this.#commits.changeCount];
-    const key = [revision, recordedCommit, rollouts, rollback, values, ...counts];
+    const key = [
+      revision,
+      recordedCommit,
+      rollouts,
+      rollback && rollbackKeyOf(rollback),
+      values,
+      ...counts,
+    ];
     const isDue = rendered.size > 0 || store.isRetryDue || (this.#wasUrgent && !isUrgent);
     if (haveSameItems(key, this.#savedKey) && !isDue) return;
     const stored = await this.#toStored(revision);
@@ -94,13 +101,13 @@ export class RevisionKeeper {
       ancestorHistories: config.parent?.sharesCommit === true ? state.ancestorHistories : [],
       targetsMax: config.history.revisions,
     });
-    const declaring = parseHeldDeclarations(state.current?.content.heldDeclarations);
+    const declaring = state.current?.content.heldDeclarations;
     await store.save(stored, {
       appliedAt: (each) => this.#commits.get(each) ?? commit,
       snapshotCommits: () => this.#commits.snapshot(commit),
       held,
       targets: declaring ? [...targets, { ...declaring, inputsId: declaring.inputs }] : targets,
-      keptContent: pins.upgradeHold.storedContent,
+      keptContent: holds.upgrade.hold?.content,
       values,
       isUrgent,
     });
@@ -147,7 +154,7 @@ export class RevisionKeeper {
     const checkout = { desired, message: "", warnings: [], skippedInputs: [], unknownKinds: [] };
     const partial = { commit, checkout, inputsId: PARTIAL, content: "", renderDigest: undefined };
     const targets = await store.list();
-    const keptContent = this.#deps.pins.upgradeHold.storedContent;
+    const keptContent = this.#deps.holds.upgrade.hold?.content;
     await store.save(
       { ...running, ...partial },
       { appliedAt: () => commit, held, targets, keptContent, values: this.#deps.keptValues.text },
