@@ -1,3 +1,4 @@
+import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { type Declaration, declaredPathOf } from "../../core/children/declarations/declarations.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { isSetStack, type StackConfig } from "../../core/config/agent-config.ts";
@@ -91,14 +92,14 @@ function describeHeld(
 
 /** Where to search for the objects of a broken child or parent. */
 function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
-  const { invalid, sharesCommit = true, tool } = stack.parent ?? {};
+  const { invalid, sharesCommit = true } = stack.parent ?? {};
   const parent = reader.parentOf(stack) ?? stack;
   const view = reader.cachedViewOf(stack);
   const declared = searchInputOf(findDeclarations(stack, reader), parent);
   const isGuessed = invalid?.hasLastGood === false;
   const isInParentRepository = sharesCommit || invalid !== undefined;
   // An Application names its destination. The guess is only its parent's namespace.
-  const hasNamespace = !isGuessed || tool?.name !== "argocd";
+  const hasNamespace = !isGuessed || !profileOf(stack).namesLocation;
   const input = {
     ...declared,
     commit: isInParentRepository ? findTip(parent, reader) : view.tip,
@@ -238,7 +239,9 @@ function searchInputOf(
     declarations: texts,
     hasUnknownNames: toolPaths.includes("") || texts.some(({ text }) => NAMING_KEY.test(text)),
     // Only an Application says in itself which repository its path is in.
-    isDamaged: declarations.some(({ object }) => object?.tool !== "argocd"),
+    isDamaged: declarations.some(
+      ({ object }) => !profileOf({ parent: object && { tool: object } }).namesLocation,
+    ),
   };
 }
 

@@ -64,6 +64,8 @@ export interface Profile {
   readonly isRelease?: true;
   /** Set if values files count as part of the chart, so that adoption does not edit them. */
   readonly hasValuesFilesInChart?: true;
+  /** Set if the object itself names its repository and its namespace. */
+  readonly namesLocation?: true;
   /** Set if a project, which any relative may declare, must admit the stack. */
   readonly hasProject?: true;
   /** Set if logins and certificates are in the tool's namespace, where one may serve a whole server. */
@@ -178,6 +180,7 @@ export const PROFILES = {
     appliesAllAfterHooks: true,
     crdsFollowApplyMethod: false,
     usesStaleChartCopies: true,
+    namesLocation: true,
     hasProject: true,
     hasSharedLogins: true,
     defaultRef: "HEAD",
