@@ -42,8 +42,7 @@ export class ProjectRelatives {
     const { name, parent } = stack;
     const ancestor = parent?.lineage.find((each) => recordOf(each).isProvisional);
     if (ancestor !== undefined) return { cause: "provisional", stack: ancestor };
-    if (parent === undefined || !profileOf(stack).hasProject || !tree().toolObjects)
-      return undefined;
+    if (!parent || !profileOf(stack).hasProject || !tree().toolObjects) return undefined;
     // The last pass of an instance goes on with its old limits.
     const isReplaced = tree().byName.get(name) !== stack && running(name)?.setup.config !== stack;
     if (isReplaced) return { cause: "replaced", stack: parent.name };

@@ -102,15 +102,15 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const secrets = secretsOf(content, variables, options);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
-  const policyViolations = assembly.ok
+  const violations = assembly.ok
     ? findViolations(assembly.value.manifests, content, scopeOf, options)
-    : [];
+    : assembly.problems;
   const typos = rejectMisspelledKinds(content.children, oneObjectPerKind, options);
-  if (!assembly.ok || content.problems.length + policyViolations.length + typos.length > 0) {
+  if (!assembly.ok || content.problems.length + violations.length + typos.length > 0) {
     const problems = [
       ...content.problems,
       ...typos,
-      ...(assembly.ok ? policyViolations : assembly.problems),
+      ...violations,
       // Dependency errors, such as cycles.
       ...[...graph.refused.values()].flat(),
     ].slice(0, PROBLEMS_MAX);

@@ -27,7 +27,7 @@ export interface Controller {
   readonly kinds: readonly string[];
 }
 
-export const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
+const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
 export const RESOURCE_SET = "ResourceSet.fluxcd.controlplane.io";
 
 /**
