@@ -22,7 +22,7 @@ import {
   type EntriesByPath,
   indexByPath,
 } from "../adopt/draft-source.ts";
-import { mayOpenPullRequests } from "../publish/branch-pull-request.ts";
+import { mayOpenPullRequests } from "../publish/incident-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { type ParsedContent, readContent } from "../source/render/content.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";

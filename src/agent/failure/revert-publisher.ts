@@ -5,27 +5,12 @@ import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { TAKEN_OVER } from "../../core/release/response/obstacles.ts";
 import { findRevertScope, narrowFailure } from "../../core/release/response/revert-scope.ts";
-import {
-  BOTH_FAIL_COMMENT,
-  describeRevertPullRequest,
-  RECOVERY_COMMENT,
-  type RevertedStack,
-} from "../../core/report/messages/revert.ts";
-import {
-  parseFailure,
-  type Revert,
-  type UnresolvedFailure,
-  updateFailure,
-} from "../../core/state/records/stored-failure.ts";
+import { BOTH_FAIL_COMMENT, describeRevertPullRequest, RECOVERY_COMMENT, type RevertedStack } from "../../core/report/messages/revert.ts";
+import { parseFailure, type Revert, type UnresolvedFailure, updateFailure } from "../../core/state/records/stored-failure.ts";
 import { recordedCommit } from "../../core/state/status/named-commit.ts";
 import { isUndoneCleared } from "../../core/state/status/rollout-record.ts";
-import {
-  BranchPullRequest,
-  incidentBranchOf,
-  mayOpenPullRequests,
-  type Proposal,
-} from "../publish/branch-pull-request.ts";
 import type { PublisherContext } from "../publish/context.ts";
+import { incidentBranchOf, mayOpenPullRequests, type Proposal, IncidentPullRequest } from "../publish/incident-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { LocalStacks } from "../stacks/tip-state.ts";
 import type { StateStore } from "../state/store.ts";
@@ -63,7 +48,7 @@ export function findRevertObstacle(
 /** Maintains one revert pull request for a configured stack and its descendants, from their stored failures. */
 export class RevertPublisher {
   readonly #deps: RevertDeps;
-  #pullRequest: BranchPullRequest | undefined;
+  #pullRequest: IncidentPullRequest | undefined;
   /** Why the last attempt found no file to restore. */
   #noFilesReason: string | undefined;
 
@@ -168,7 +153,7 @@ export class RevertPublisher {
   }
 
   #describePullRequest(
-    current: NonNullable<BranchPullRequest["current"]>,
+    current: NonNullable<IncidentPullRequest["current"]>,
   ): Pick<Revert, "pullRequest" | "noPullRequest"> {
     if (current.state === "none") {
       return this.#noFilesReason ? { noPullRequest: this.#noFilesReason } : {};
@@ -216,11 +201,11 @@ export class RevertPublisher {
   }
 
   /** Returns the record's pull request. If its branch has changed, stops tracking the old one. */
-  #switchToPullRequest(revert: Revert | undefined): BranchPullRequest | undefined {
+  #switchToPullRequest(revert: Revert | undefined): IncidentPullRequest | undefined {
     if (this.#pullRequest?.branch !== revert?.branch) {
       this.stop();
       this.#noFilesReason = undefined;
-      this.#pullRequest = revert && new BranchPullRequest(this.#deps, revert.branch);
+      this.#pullRequest = revert && new IncidentPullRequest(this.#deps, revert.branch);
     }
     return this.#pullRequest;
   }

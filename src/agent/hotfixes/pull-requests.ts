@@ -16,13 +16,13 @@ import type { HotfixRecord } from "../../core/plan/hotfixes/records.ts";
 import type { PlannedDrift } from "../../core/plan/model/plan.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { toCandidates } from "../edits/candidates.ts";
+import type { PublisherContext } from "../publish/context.ts";
 import {
-  BranchPullRequest,
+  IncidentPullRequest,
   incidentBranchOf,
   mayOpenPullRequests,
   type Proposal,
-} from "../publish/branch-pull-request.ts";
-import type { PublisherContext } from "../publish/context.ts";
+} from "../publish/incident-pull-request.ts";
 import { PARSED_CHARACTERS_MAX, planStackEdits } from "../publish/pull-request/stack-edits.ts";
 import type { HeldSource } from "./held-commit.ts";
 
@@ -31,7 +31,7 @@ export type HotfixContext = Omit<PublisherContext, "currentStatus"> & {
 };
 
 interface Entry {
-  readonly publisher: BranchPullRequest;
+  readonly publisher: IncidentPullRequest;
   /** `watch` only reads the pull request's state from the forge. */
   goal: "watch" | "propose" | "close";
   /** The hot-fix's writes. After a restart, those of one field manager count as one. */
@@ -78,7 +78,7 @@ export class HotfixPullRequests {
     }
     for (const [branch, record] of recordsByBranch) {
       const entry = this.#entries.get(branch) ?? {
-        publisher: new BranchPullRequest(this.#deps, branch),
+        publisher: new IncidentPullRequest(this.#deps, branch),
         goal: "watch",
         writes: [],
       };

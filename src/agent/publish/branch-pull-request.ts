@@ -1,291 +1,172 @@
-import { dequal } from "dequal";
-import { followsBranch } from "../../core/config/git/ref.ts";
-import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
-import { truncate } from "../../core/model/base/text.ts";
 import type { ErrorStatus } from "../../core/state/status/status-document.ts";
-import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
-import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
-import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
+import type { PullRequest } from "../../ports/forge-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
-import type { StackSetup } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 import {
-  DRAFT_PREFIX_MAX,
-  pageLink,
-  takenBranchError,
-  updateTitleAndBody,
-} from "./pull-request-content.ts";
+  AbandonedAttempt,
+  type Closing,
+  type Offer,
+  type PullRequestRoute,
+  PullRequestWriter,
+} from "./pull-request-writer.ts";
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 120_000 };
 
-/** The longest time between two reads of an open pull request. */
-const POLL_MS_MAX = 30_000;
+/** The longest time between two reads of an open pull request. A user may change it without a webhook. */
+export const POLL_MS_MAX = 30_000;
 
-export interface Proposal extends Pick<ProposalChange, "base" | "files"> {
-  readonly message: string;
-  readonly title: string;
-  readonly body: string;
+/** The delay after a branch moved during an attempt, and how often in a row that may happen without an error. */
+const RACE_RETRY_MS = 1_000;
+const LOST_RACES_MAX = 5;
+
+/** `undefined` leaves the pull request as it is. */
+export type Wish = Offer | Closing | undefined;
+
+/** Says what a pull request should be, and what its merge or close means. */
+export interface PullRequestAuthor {
+  /** For errors, such as `a drift pull request`. */
+  readonly name: string;
+  /** Where the stack's status has its errors. Without it, they are only logged. */
+  readonly errorOrigin?: "branchPullRequest" | "forge";
+  /** The last pull request that it knows of, which a user may have given another base and closed. */
+  readonly knownNumber?: () => number;
+  /** It is called after each read, with the branch's open or newest pull request. It may throw an `AgentError`. */
+  readonly decide: (latest: PullRequest | undefined) => Promise<Wish>;
+  /** The last wish has been carried out. */
+  readonly onSettled?: () => void;
+  /** When to read again, instead of the usual poll of an open pull request. `Infinity` for never. */
+  readonly nextReadAtMs?: () => number;
 }
 
-/** The state of a branch's pull request, as last read from the forge. */
-export type KnownPullRequest =
-  { readonly state: "none" } | Pick<PullRequest, "state" | "number" | "url">;
-
-type Goal =
-  | { readonly kind: "watch"; readonly key: "" }
-  | { readonly kind: "close"; readonly key: ""; readonly comment: string }
-  | {
-      readonly kind: "propose";
-      readonly key: string;
-      readonly build: () => Promise<Proposal | undefined>;
-    };
-
-type Deps = Pick<PublisherContext, "setup" | "errors" | "queue">;
-
-/** Whether the stack has a forge, and its files are on the branch that pull requests target. */
-export function mayOpenPullRequests(setup: Pick<StackSetup, "config" | "ports">): boolean {
-  const { source } = setup.config;
-  const { pullRequests } = setup.ports;
-  return (
-    pullRequests !== undefined &&
-    followsBranch(source) &&
-    source.branch === pullRequests.base.branch &&
-    repositoryOrFolderKey(source.url) === repositoryOrFolderKey(pullRequests.base.url)
-  );
-}
+export type PullRequestDeps = Pick<PublisherContext, "setup" | "errors" | "queue">;
 
 /**
- * The branch for a hot-fix or revert pull request. No other cluster or stack uses it. `subject` must be valid
- * in a branch name.
- */
-export function incidentBranchOf({ clusterName, config }: StackSetup, subject: string): string {
-  return `lockstep/${clusterName}/${config.name}.${subject}`;
-}
-
-/**
- * Keeps one branch and its pull request up to date in the background. The branch's name identifies
- * the pull request, so nothing is stored. A merged or closed pull request is never replaced.
- * Repeating a call sends no request, so every pass may call `propose`, `close` or `watch`.
+ * The life of one branch's pull request. Each attempt finds it, asks the author, and opens, updates or closes it.
+ * Attempts run in the background, one at a time, and are repeated after an error or a lost race.
  */
 export class BranchPullRequest {
-  readonly branch: string;
-  readonly #deps: Deps;
+  readonly #deps: PullRequestDeps;
+  readonly #author: PullRequestAuthor;
+  readonly #writer: PullRequestWriter;
   readonly #timer: Timer;
-  #goal: Goal | undefined;
-  #reachedGoal: Goal | undefined;
-  #current: KnownPullRequest | undefined;
-  #delivery: Promise<void> | undefined;
-  #isDue = false;
-  #isStopped = false;
-  #needsLabels = false;
-  #failureCount = 0;
-  #lastError: ErrorStatus | undefined;
+  #attempt: Promise<void> | undefined;
+  #dueAtMs = Infinity;
+  #lostRaces = 0;
+  #failure: { error: AgentError; count: number; retryAtMs: number } | undefined;
+  #shownError: ErrorStatus | undefined;
 
-  constructor(deps: Deps, branch: string) {
-    this.branch = branch;
+  constructor(deps: PullRequestDeps, route: PullRequestRoute, author: PullRequestAuthor) {
     this.#deps = deps;
+    this.#author = author;
+    this.#writer = new PullRequestWriter(deps.setup, route);
     this.#timer = new Timer(deps.setup.ports.clock);
   }
 
-  /** `undefined` until the forge has been read. A change requests a pass. */
-  get current(): KnownPullRequest | undefined {
-    return this.#current;
+  /** Requests an attempt, by default at once. An earlier request stays, and so does the delay after an error. */
+  refresh(atMs = 0): void {
+    this.#dueAtMs = Math.min(this.#dueAtMs, atMs);
+    if (this.#writer.isStopped || this.#attempt !== undefined || this.#dueAtMs === Infinity) return;
+    const delayMs = Math.max(this.#dueAtMs, this.#failure?.retryAtMs ?? 0) - this.#now();
+    if (delayMs > 0) this.#timer.set(delayMs, () => this.#start());
+    else this.#start();
   }
 
-  /** Whether the last call of `propose`, `close` or `watch` has been carried out. */
-  get isDone(): boolean {
-    return this.#goal !== undefined && isSameGoal(this.#goal, this.#reachedGoal);
+  /** Makes an attempt now, for a caller that has its own retries. @throws {AgentError} */
+  async attemptNow(): Promise<void> {
+    await this.settle();
+    this.#start();
+    await this.settle();
+    if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  /**
-   * Opens the pull request, or updates it if `key` differs from the last call's.
-   *
-   * @param build Returns `undefined` if there is nothing to propose. May throw an `AgentError`.
-   */
-  propose(key: string, build: () => Promise<Proposal | undefined>): void {
-    this.#setGoal({ kind: "propose", key, build });
-  }
-
-  /** Closes the pull request if it is open. */
-  close(comment: string): void {
-    this.#setGoal({ kind: "close", key: "", comment });
-  }
-
-  /** Reads the pull request's state, and polls it while it is open, without changing it. */
-  watch(): void {
-    this.#setGoal({ kind: "watch", key: "" });
-  }
-
-  /** Starts an attempt at once, unless a retry after an error is already scheduled. */
-  refresh(): void {
-    this.#isDue = true;
-    if (this.#failureCount === 0) this.#startIfDue();
-  }
-
-  /** Waits until the current attempt has ended. */
+  /** Waits until the attempts are done, have failed or are due later. */
   async settle(): Promise<void> {
-    while (this.#delivery !== undefined) await this.#delivery;
+    while (this.#attempt !== undefined) await this.#attempt;
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#writer.isStopped = true;
     this.#timer.stop();
     this.#clearError();
   }
 
-  #setGoal(goal: Goal): void {
-    this.#isDue ||= !isSameGoal(goal, this.#goal);
-    this.#goal = goal;
-    if (this.#failureCount === 0) this.#startIfDue();
-  }
-
-  #startIfDue(): void {
-    const goal = this.#goal;
-    const ports = this.#deps.setup.ports.pullRequests;
-    if (goal === undefined || ports === undefined || this.#isStopped) return;
-    if (!this.#isDue || this.#delivery !== undefined) return;
-    this.#isDue = false;
+  #start(): void {
+    if (this.#writer.isStopped || this.#attempt !== undefined) return;
     this.#timer.stop();
-    this.#delivery = this.#deliver(ports, goal)
-      .catch((error: unknown) => this.#handleError(error))
-      .finally(() => {
-        this.#delivery = undefined;
-        if (this.#failureCount === 0) this.#startIfDue();
-      });
-    this.#deps.setup.background.watch(this.#delivery);
+    this.#dueAtMs = Infinity;
+    this.#attempt = this.#run().finally(() => {
+      this.#attempt = undefined;
+      this.refresh(this.#dueAtMs);
+    });
+    this.#deps.setup.background.watch(this.#attempt);
   }
 
-  async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
-    const { queue, setup } = this.#deps;
-    const found = await ports.forge.findPullRequest({ head: this.branch, base: ports.base.branch });
-    this.#recordPullRequest(found);
-    const wasGoalReached = isSameGoal(goal, this.#reachedGoal);
-    const isMergedOrClosed = found !== undefined && found.state !== "open";
-    if (goal.kind === "close" && found?.state === "open") {
-      await this.#close(ports.forge, found, goal.comment);
-    }
-    if (goal.kind === "propose" && !isMergedOrClosed && !wasGoalReached) {
-      const proposal = await goal.build();
-      if (proposal !== undefined) await this.#publish(ports, found, proposal);
-    }
-    if (this.#needsLabels && this.#current?.state === "open") {
-      await ports.forge.addLabels(this.#current.number, ports.labels);
-      this.#needsLabels = false;
-    }
-    this.#reachedGoal = goal;
-    this.#clearError();
-    if (!wasGoalReached) queue.requestPass();
-    // Keep polling, because a user may merge or close the pull request without a webhook.
-    if (this.#current?.state === "open") {
-      this.#schedule(Math.min(setup.config.reports.everyMs, POLL_MS_MAX));
+  async #run(): Promise<void> {
+    const { knownNumber, name } = this.#author;
+    let action = `look for ${name}`;
+    try {
+      const latest = await this.#writer.find(knownNumber?.());
+      action = `update ${name}`;
+      this.refresh(await this.#carryOut(await this.#author.decide(latest)));
+    } catch (error) {
+      if (error instanceof AbandonedAttempt) return;
+      if (!(error instanceof AgentError)) throw error;
+      const { open } = this.#writer;
+      this.#fail(error, open ? `update pull request ${open.number}` : action);
     }
   }
 
-  async #publish(
-    { base, branchOf, forge, labels }: PullRequestPorts,
-    openPullRequest: PullRequest | undefined,
-    { title, body, ...change }: Proposal,
-  ): Promise<void> {
-    const { config, linkTo, mask } = this.#deps.setup;
-    const branch = branchOf(this.branch);
-    const tip = await branch.findTip();
-    if (tip?.isOurs === false) {
-      // A user has pushed to the branch. Leave the pull request alone, because our text may no longer
-      // describe it.
-      if (openPullRequest !== undefined) return;
-      throw takenBranchError(this.branch);
-    }
-    this.#assertMayWrite();
-    const message = mask.apply(change.message);
-    const { kind } = await branch.rebuild({ ...change, message, expected: tip?.commit });
-    if (kind === "empty") return;
-    if (kind === "lost-race") {
-      throw new SourceError("lost-race", "its branch changed during the update");
-    }
-    // Leave room for the link and the closing note in the body.
-    const content = {
-      title: mask.apply(truncate(title, forge.limits.title - DRAFT_PREFIX_MAX)),
-      body: mask.apply(truncate(body, forge.limits.body - 1_400) + pageLink(linkTo(config.name))),
-    };
-    this.#assertMayWrite();
-    if (openPullRequest === undefined) {
-      this.#needsLabels = labels.length > 0;
-      this.#recordPullRequest(
-        await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
+  /** @returns the time for the next attempt. */
+  async #carryOut(wish: Wish): Promise<number> {
+    const writer = this.#writer;
+    const outcome = await (wish?.kind === "close"
+      ? writer.close(wish)
+      : wish && writer.offer(wish));
+    // The fetch of that commit starts an attempt too.
+    if (outcome === "behind") return this.#now() + POLL_MS_MAX;
+    this.#lostRaces = outcome === "lost-race" ? this.#lostRaces + 1 : 0;
+    if (this.#lostRaces > LOST_RACES_MAX) {
+      throw new SourceError(
+        "lost-race",
+        "its head or base branch keeps changing during the update",
       );
-    } else await updateTitleAndBody(forge, openPullRequest, content, mask);
-  }
-
-  /**
-   * Closes the pull request. The comment is posted at most once and may be lost in a crash, so the reason
-   * also goes into the body.
-   */
-  async #close(forge: ForgePort, openPullRequest: PullRequest, comment: string): Promise<void> {
-    const { mask } = this.#deps.setup;
-    const note = `> ${comment}\n\n`;
-    this.#assertMayWrite();
-    if (!openPullRequest.body.startsWith(note.trim())) {
-      const title = mask.apply(openPullRequest.title);
-      const body = mask.apply(truncate(note + openPullRequest.body, forge.limits.body));
-      await forge.updatePullRequest(openPullRequest.number, { title, body });
     }
-    await forge.closePullRequest(openPullRequest.number);
-    this.#recordPullRequest({ ...openPullRequest, state: "closed" });
-    await forge.comment(openPullRequest.number, mask.apply(comment));
+    if (outcome === "lost-race") return this.#now() + RACE_RETRY_MS;
+    await writer.label();
+    this.#clearError();
+    this.#author.onSettled?.();
+    const pollMs = Math.min(this.#deps.setup.config.reports.everyMs, POLL_MS_MAX);
+    return this.#author.nextReadAtMs?.() ?? (writer.open ? this.#now() + pollMs : Infinity);
   }
 
-  #recordPullRequest(found: PullRequest | undefined): void {
-    const latest: KnownPullRequest =
-      found === undefined
-        ? { state: "none" }
-        : { state: found.state, number: found.number, url: found.url };
-    if (dequal(latest, this.#current)) return;
-    this.#current = latest;
-    this.#deps.queue.requestPass();
-  }
-
-  #assertMayWrite(): void {
-    if (this.#isStopped) throw new AbandonedAttempt();
-  }
-
-  #handleError(error: unknown): void {
-    this.#isDue = true;
-    if (error instanceof AbandonedAttempt) return;
-    this.#failureCount += 1;
-    if (!(error instanceof AgentError)) throw error;
-    if (this.#isStopped) return;
+  #fail(error: AgentError, action: string): void {
     const { errors, queue, setup } = this.#deps;
-    const message = `cannot update the pull request of branch ${this.branch}: ${error.message}`;
-    if (errors.set("branchPullRequest", { code: error.code, message })) queue.requestPass();
-    this.#lastError = errors.get("branchPullRequest");
-    const atMs = setup.ports.clock.now();
-    this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
+    const { errorOrigin } = this.#author;
+    const { code } = error;
+    if (this.#writer.isStopped) return;
+    const count = (this.#failure?.count ?? 0) + 1;
+    const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), count, error });
+    this.#failure = { error, count, retryAtMs };
+    this.#dueAtMs = 0;
+    const message = `cannot ${action}: ${error.message}`;
+    if (errorOrigin !== undefined) {
+      if (errors.set(errorOrigin, { code, message })) queue.requestPass();
+      this.#shownError = errors.get(errorOrigin);
+    } else if (count === 1) setup.ports.log.warn(message, { stack: setup.config.name, code });
   }
 
-  /** Resets the backoff and clears our own error. A stack's pull requests share one error entry. */
+  /** Resets the backoff and clears our own error. Several pull requests may share an origin. */
   #clearError(): void {
     const { errors, queue } = this.#deps;
-    this.#failureCount = 0;
-    const error = errors.get("branchPullRequest");
-    if (error === undefined || error !== this.#lastError) return;
-    errors.clear("branchPullRequest");
-    queue.requestPass();
+    const { errorOrigin } = this.#author;
+    this.#failure = undefined;
+    if (errorOrigin === undefined || errors.get(errorOrigin) !== this.#shownError) return;
+    if (errors.clear(errorOrigin)) queue.requestPass();
   }
 
-  #schedule(delayMs: number): void {
-    if (this.#isStopped) return;
-    this.#timer.set(delayMs, () => {
-      this.#isDue = true;
-      this.#startIfDue();
-    });
+  #now(): number {
+    return this.#deps.setup.ports.clock.now();
   }
-}
-
-/** Ends an attempt after the publisher was stopped. */
-class AbandonedAttempt extends Error {}
-
-function isSameGoal(goal: Goal, other: Goal | undefined): boolean {
-  return goal.kind === other?.kind && goal.key === other.key;
 }

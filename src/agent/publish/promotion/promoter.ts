@@ -125,6 +125,10 @@ export class Promoter {
     ]);
   }
 
+  stop(): void {
+    this.#proposal?.stop();
+  }
+
   get #requiredStacks(): readonly StackConfig[] {
     const { config, stacks } = this.#deps.setup;
     return this.#target ? this.#findRequired(stacks.current, config) : [];

@@ -12,16 +12,15 @@ import type { PromotionStatus } from "../../../core/state/status/status-document
 import type { ForgePort, PostedStatus, PullRequest } from "../../../ports/forge-port.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
-import type { PublisherContext } from "../context.ts";
+import { BranchPullRequest, type PullRequestDeps, type Wish } from "../branch-pull-request.ts";
 import type { Notifier } from "../notifier.ts";
-import { pageLink } from "../pull-request-content.ts";
+import { pageLink } from "../pull-request-writer.ts";
 
 const BACKOFF: Backoff = { firstMs: 10_000, maxMs: 60_000 };
-const MERGE_CHECK_INTERVAL_MS = 30_000;
 /** The least time between two statuses with the same state, because forges limit a commit's statuses. */
 const REWORD_INTERVAL_MS = 300_000;
 
-interface Deps extends Pick<PublisherContext, "queue" | "setup"> {
+interface Deps extends PullRequestDeps {
   readonly notifier: Pick<Notifier, "announce">;
 }
 
@@ -32,6 +31,7 @@ interface Route {
   readonly base: string;
 }
 
+type Facts = Omit<Parameters<typeof describePromotionRequest>[0], "cluster">;
 type StoredProposal = NonNullable<PromotionStatus["proposal"]>;
 
 /** How a proposal has ended, unless a user closed it. */
@@ -44,40 +44,30 @@ export class PromotionProposal {
   readonly #deps: Deps;
   readonly #route: Route;
   #posted: (PostedStatus & { readonly commit: string; readonly atMs: number }) | undefined;
-  #mergeCheckAtMs = 0;
+  readonly #pullRequest: BranchPullRequest;
+  /** Set only during `open`. A later retry must not offer the commit, which may no longer qualify. */
+  #offered: Facts | undefined;
+  #url: string | undefined;
+  /** What the last read has shown of `current`. */
+  #seen: "open" | "merged" | "closed" | undefined;
   #failures = { count: 0, retryAtMs: 0 };
 
   constructor(deps: Deps, route: Route, stored: StoredProposal | undefined) {
     this.#deps = deps;
     this.#route = route;
     this.current = stored;
+    this.#pullRequest = new BranchPullRequest(deps, route, {
+      name: "the promotion's pull request",
+      decide: async (latest) =>
+        this.#offered ? this.#offer(this.#offered, latest) : this.#watch(latest),
+    });
   }
 
   /** Opens or updates the pull request. @returns its URL. @throws {ForgeError} */
-  async open(
-    facts: Omit<Parameters<typeof describePromotionRequest>[0], "cluster">,
-  ): Promise<string> {
-    const { notifier, setup } = this.#deps;
-    const { base, forge, head } = this.#route;
-    const { clusterName: cluster, config, linkTo, mask } = setup;
-    const { changes, commit } = facts;
-    const masked = mask.apply({ commit, changes });
-    const { title, body } = describePromotionRequest({ ...facts, ...masked, cluster });
-    const link = pageLink(linkTo(config.name));
-    const content = { title: mask.apply(title), body: mask.apply(body + link) };
-    const existing = await forge.findPullRequest({ head, base });
-    const proposal = { commit, changes: mask.apply(listChanges(changes)) };
-    const isOpen = existing?.state === "open";
-    // Do not propose a commit twice, even if its pull request was closed.
-    if (existing?.body.includes(commit) === true) {
-      if (isOpen) this.current = proposal;
-      return existing.url;
-    }
-    if (isOpen) await forge.updatePullRequest(existing.number, content);
-    const { url } = isOpen ? existing : await forge.createPullRequest({ head, base, ...content });
-    this.current = proposal;
-    notifier.announce(describePromotionEvent({ ...proposal, branch: base, url }));
-    return url;
+  async open(facts: Facts): Promise<string | undefined> {
+    [this.#offered, this.#url] = [facts, undefined];
+    await this.#pullRequest.attemptNow().finally(() => (this.#offered = undefined));
+    return this.#url;
   }
 
   /**
@@ -89,14 +79,11 @@ export class PromotionProposal {
     verdict: ProposalVerdict | undefined,
     isUrgent = false,
   ): Promise<ProposalEnd | undefined> {
-    const { queue, setup } = this.#deps;
-    const { clock, log } = setup.ports;
     if (this.current === undefined) return undefined;
     // Another cluster's next report may no longer have the commit, so the reason is stored.
     if (verdict?.state === "withdrawn" && this.current.withdrawn === undefined) {
       this.current = { ...this.current, withdrawn: verdict.reason };
-      this.#mergeCheckAtMs = 0;
-      queue.requestPass();
+      this.#deps.queue.requestPass();
     }
     const { commit, withdrawn } = this.current;
     const status = withdrawn
@@ -104,38 +91,64 @@ export class PromotionProposal {
       : verdict;
     // A token that may not post statuses must still close the pull request.
     if (status !== undefined) await this.#post(commit, toCommitStatus(status));
-    if (clock.now() < this.#mergeCheckAtMs && !isUrgent) return undefined;
-    this.#mergeCheckAtMs = clock.now() + MERGE_CHECK_INTERVAL_MS;
-    try {
-      return await this.#checkEnd(this.current);
-    } catch (error) {
-      if (!(error instanceof AgentError)) throw error;
-      const backoff = { firstMs: MERGE_CHECK_INTERVAL_MS };
-      this.#mergeCheckAtMs = nextAttemptAtMs(backoff, { atMs: clock.now(), error });
-      const fields = { stack: setup.config.name };
-      if (withdrawn === undefined) log.debug(error.message, fields);
-      else log.warn(`cannot close the promotion's pull request: ${error.message}`, fields);
-      return undefined;
-    }
+    const mustRead = isUrgent || withdrawn !== undefined || this.#seen === undefined;
+    if (mustRead) this.#pullRequest.refresh();
+    await this.#pullRequest.settle();
+    return (this.#seen ?? "open") === "open" ? undefined : this.#end(this.current);
   }
 
-  async #checkEnd({
-    changes,
-    commit,
-    withdrawn,
-  }: StoredProposal): Promise<ProposalEnd | undefined> {
-    const { notifier, queue } = this.#deps;
-    const { base, forge, git, head } = this.#route;
+  stop(): void {
+    this.#pullRequest.stop();
+  }
+
+  #offer(facts: Facts, latest: PullRequest | undefined): Wish {
+    const { notifier, setup } = this.#deps;
+    const { clusterName: cluster, config, linkTo, mask } = setup;
+    const { changes, commit } = facts;
+    const proposal = { commit, changes: mask.apply(listChanges(changes)) };
+    const accept = ({ state, url }: PullRequest): void => {
+      this.#url = url;
+      if (state !== "open") return;
+      this.current = proposal;
+      this.#seen = state;
+    };
+    // Do not propose a commit twice, even if its pull request was closed.
+    if (latest?.body.includes(commit) === true) return void accept(latest);
+    const masked = mask.apply({ commit, changes });
+    const { title, body } = describePromotionRequest({ ...facts, ...masked, cluster });
+    return {
+      kind: "offer",
+      describe: () => ({ title, body: body + pageLink(linkTo(config.name)) }),
+      onDone: (open) => {
+        accept(open);
+        const branch = this.#route.base;
+        notifier.announce(describePromotionEvent({ ...proposal, branch, url: open.url }));
+      },
+    };
+  }
+
+  async #watch(latest: PullRequest | undefined): Promise<Wish> {
+    if (this.current === undefined) return undefined;
+    const { commit, withdrawn } = this.current;
+    const { base, git } = this.#route;
+    if (latest?.state === "open" && withdrawn !== undefined) {
+      const text = describeWithdrawal(commit, withdrawn);
+      // The next read shows whether a merge came first.
+      const onDone = (): void => this.#pullRequest.refresh();
+      return { kind: "close", comment: text, body: text, onDone };
+    }
     // After a squash, only the forge knows. After a push by hand, only Git does.
-    const pull = await forge.findPullRequest({ head, base });
-    const isClosing = pull?.state === "open" && withdrawn !== undefined;
-    if (isClosing) await this.#close(pull, commit, withdrawn);
-    const isMerged = pull?.state === "merged" || (await git.contains(base, commit)) === true;
-    if (!isMerged && !isClosing && pull?.state === "open") return undefined;
+    const isMerged = latest?.state === "merged" || (await git.contains(base, commit)) === true;
+    this.#seen = isMerged ? "merged" : (latest?.state ?? "closed");
+    return undefined;
+  }
+
+  async #end({ changes, commit, withdrawn }: StoredProposal): Promise<ProposalEnd | undefined> {
+    const { notifier, queue } = this.#deps;
     this.current = undefined;
     queue.requestPass();
-    if (isMerged) {
-      notifier.announce(describePromotionEvent({ branch: base, commit, changes }));
+    if (this.#seen === "merged") {
+      notifier.announce(describePromotionEvent({ branch: this.#route.base, commit, changes }));
       return { commit, state: "promoted" };
     }
     if (withdrawn !== undefined) {
@@ -145,22 +158,6 @@ export class PromotionProposal {
     // Nothing judges it from now on, so it must not look green if it is opened again.
     await this.#post(commit, { state: "superseded", description: "its pull request was closed" });
     return undefined;
-  }
-
-  async #close(
-    { body, number, title }: PullRequest,
-    commit: string,
-    reason: string,
-  ): Promise<void> {
-    const { forge } = this.#route;
-    const { mask } = this.#deps.setup;
-    const text = mask.apply(describeWithdrawal(commit, reason));
-    // The body shows that an earlier attempt has commented.
-    if (body.trim() !== text) {
-      await forge.comment(number, text);
-      await forge.updatePullRequest(number, { title: mask.apply(title), body: text });
-    }
-    await forge.closePullRequest(number);
   }
 
   async #post(commit: string, { state, description: fullText }: PostedStatus): Promise<void> {

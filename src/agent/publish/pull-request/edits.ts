@@ -4,14 +4,7 @@ import { isByProgram } from "../../../core/drift/edits.ts";
 import { boxKeyOf, isChosen } from "../../../core/edits/proposals/boxes.ts";
 import { restoreValues } from "../../../core/edits/proposals/candidates.ts";
 import { isPending, markMerged } from "../../../core/edits/proposals/outcomes.ts";
-import {
-  editIdentity,
-  isNewObject,
-  type ProposalList,
-  type ProposedDrift,
-  type ProposedEdit,
-  type StoredProposals,
-} from "../../../core/edits/proposals/proposal.ts";
+import { editIdentity, isNewObject, type ProposalList, type ProposedDrift, type ProposedEdit, type StoredProposals } from "../../../core/edits/proposals/proposal.ts";
 import type { ShownEdit } from "../../../core/edits/proposals/pull-request.ts";
 import { selectForPullRequest, sortNewestFirst } from "../../../core/edits/proposals/selection.ts";
 import type { PullRequestStatus } from "../../../core/state/status/status-document.ts";
@@ -33,7 +26,7 @@ export interface PullRequestState {
   proposals: StoredProposals["proposals"];
   /** What Lockstep last pushed, opened and closed. It is stored across restarts. */
   notes: StoredProposals["notes"];
-  /** The inputs of the last update. `undefined` if the forge has to be read again. */
+  /** The inputs of the last update. `undefined` if another one is needed. */
   publishedInputs: PullRequestInputs | undefined;
   /** When the last update ended, in epoch milliseconds. */
   publishedAtMs: number;
@@ -41,6 +34,8 @@ export interface PullRequestState {
   pullRequest: PullRequestStatus | undefined;
   /** The pull request is not changed before this time. */
   dueAtMs: number;
+  /** Whether a reviewer has changed a box during the last update. */
+  isOutdated: boolean;
   /** Until this time it gets no further edit, because a reviewer is choosing, and may merge one unseen. */
   reviewedUntilMs: number;
   /**

@@ -17,22 +17,13 @@ import {
   type ShownEdit,
 } from "../../../core/edits/proposals/pull-request.ts";
 import { reportPaths } from "../../../core/edits/report/plan.ts";
-import { ForgeError } from "../../../core/model/base/errors.ts";
-import type { ForgePort, PullRequest, PullRequestText } from "../../../ports/forge-port.ts";
-import type {
-  ProposalBranchPort,
-  ProposalChange,
-  RebuildResult,
-} from "../../../ports/proposal-branch-port.ts";
+import type { ForgePort, PullRequest } from "../../../ports/forge-port.ts";
+import type { ProposalBranchPort } from "../../../ports/proposal-branch-port.ts";
 import { nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { reuseIfEqual } from "../../runtime/reuse.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import {
-  DRAFT_PREFIX_MAX,
-  pageLink,
-  takenBranchError,
-  updateTitleAndBody,
-} from "../pull-request-content.ts";
+import type { Wish } from "../branch-pull-request.ts";
+import { type Closing, DRAFT_PREFIX_MAX, type Offer, pageLink } from "../pull-request-writer.ts";
 import {
   currentInputs,
   type PlannedEdits,
@@ -46,63 +37,59 @@ import { recordMerge } from "./merge.ts";
 const CLOSING_COMMENT =
   "Closing because no changes are left to propose: the cluster matches Git again, or the proposed changes have expired. Lockstep opens a new pull request when it finds new drift.";
 
-/**
- * The result of an update. `lost-race`: the pull request or its branch changed meanwhile. `behind`: the base
- * branch has a commit that the stack has not fetched. `not-due`: the pull request is unchanged on the forge,
- * and no update is due yet.
- */
-export type UpdateOutcome = "changed" | "unchanged" | "lost-race" | "behind" | "not-due";
-
-/** The most rebuilds in a row, while a reviewer keeps changing boxes. */
-const ROUNDS_MAX = 10;
-
 /** Two closes by Lockstep count as consecutive if they are less than this far apart. */
 const CONSECUTIVE_CLOSE_MS = 86_400_000;
 
 /** Where a stack opens its own drift pull request. */
-interface PullRequestTarget {
+export interface PullRequestTarget {
   readonly forge: ForgePort;
   readonly branch: Omit<ProposalBranchPort, "close">;
   readonly head: string;
 }
 
 /**
- * Opens, rebuilds or closes the stack's pull request so that it matches the current proposals. A
- * user's close or merge is recorded first.
+ * What the stack's pull request should be, given the current proposals. A user's choice, close or merge is
+ * recorded first.
  *
- * @throws {SourceError}
- * @throws {ForgeError}
+ * @throws {AgentError}
  */
-export async function updatePullRequest(context: PullRequestContext): Promise<UpdateOutcome> {
-  const target = findPullRequestTarget(context.setup);
-  if (target === undefined) return "unchanged";
-  for (let round = 0; round < ROUNDS_MAX; round += 1) {
-    const outcome = await readAndUpdate(context, target);
-    if (outcome !== "outdated") return round > 0 && outcome === "unchanged" ? "changed" : outcome;
-  }
-  return "lost-race";
-}
-
-/** `outdated`: a reviewer has changed a box during the update. */
-type RoundOutcome = UpdateOutcome | "outdated";
-
-async function readAndUpdate(
+export async function decideUpdate(
   context: PullRequestContext,
   target: PullRequestTarget,
-): Promise<RoundOutcome> {
+  latest: PullRequest | undefined,
+): Promise<Wish> {
   const { pullRequestState: state, setup } = context;
-  const knownNumber = Math.max(0, ...state.proposals.map((each) => each.pullRequest));
-  const base = setup.config.source.branch;
-  const latest = await target.forge.findPullRequest({ head: target.head, base, knownNumber });
+  const open = latest?.state === "open" ? latest : undefined;
   const latestKey = latest === undefined ? "" : `${latest.number} ${latest.state}`;
   const isUnchangedOnForge = latestKey === state.lastSeenKey;
   state.lastSeenKey = latestKey;
   // Cleared at once, so that the status names no closed pull request even if a later step fails.
-  if (latest?.state !== "open") state.pullRequest = undefined;
-  if (latest?.state === "open") recordChoices(context, latest);
-  if (isUnchangedOnForge && setup.ports.clock.now() < state.dueAtMs) return "not-due";
-  if (isUnchangedOnForge && isUpToDate(context)) return "unchanged";
-  return new PullRequestUpdate(context, target, latest).run();
+  if (open === undefined) state.pullRequest = undefined;
+  else recordChoices(context, open);
+  state.isOutdated = false;
+  const isDue = setup.ports.clock.now() >= state.dueAtMs;
+  if (isUnchangedOnForge && (!isDue || isUpToDate(context))) return undefined;
+  state.publishedInputs = undefined;
+  if (latest !== undefined) await recordOutcome(context, target.forge, latest);
+  const inputs = currentInputs(context);
+  // If a user has changed its base branch, it is not updated, and no second one is opened.
+  if (open !== undefined && open.base !== setup.config.source.branch) {
+    const { number, url, base } = open;
+    const offered = countOffered(state.proposals, number);
+    state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered, base });
+    state.publishedInputs = inputs;
+    return undefined;
+  }
+  const planned = await planEdits(context);
+  function markPublished(): void {
+    state.publishedAtMs = setup.ports.clock.now();
+    state.publishedInputs = { ...inputs, ...(planned && { proposalsKey: planned.proposalsKey }) };
+  }
+  const update = { context, target, markPublished };
+  if (planned !== undefined && planned.edits.length > 0) return prepareOffer(update, planned, open);
+  if (planned !== undefined && open !== undefined) return prepareClosing(update, open);
+  markPublished();
+  return undefined;
 }
 
 /** Whether a recent update had the same inputs and held no edit back, so that a poll need not repeat its proofs. */
@@ -126,20 +113,33 @@ function recordChoices(context: PullRequestContext, { body }: PullRequest): void
   state.reviewedUntilMs = setup.ports.clock.now() + setup.config.reports.everyMs;
 }
 
-/** Reads which edits a user has finished. Only once, because a later edit may have the same key. */
-function recordFinished(context: PullRequestContext, latest: PullRequest | undefined): void {
+/** Finishes the edits of a pull request that a user has merged or closed, and resumes those of a reopened one. */
+async function recordOutcome(
+  context: PullRequestContext,
+  forge: ForgePort,
+  latest: PullRequest,
+): Promise<void> {
   const { pullRequestState: state, setup } = context;
-  const { closed, finished = 0, pushed } = state.notes;
-  if (latest === undefined || latest.state === "open" || latest.number <= finished) return;
-  // Without a record of a push, the pull request may be long past.
-  if (latest.number !== closed && pushed !== "") {
-    state.proposals = assignDescribed(state.proposals, latest, setup.ports.digest);
+  const { branch } = setup.config.source;
+  const { closed, finished = 0, newest, pushed } = state.notes;
+  if (latest.number > newest) state.proposals = setOpenedNumber(state.proposals, latest.number);
+  // The description is read only once, because a later edit may have the same key.
+  if (latest.state !== "open" && latest.number > finished) {
+    // Without a record of a push, the pull request may be long past.
+    if (latest.number !== closed && pushed !== "") {
+      state.proposals = assignDescribed(state.proposals, latest, setup.ports.digest);
+    }
+    state.notes = { ...state.notes, finished: latest.number };
   }
-  state.notes = { ...state.notes, finished: latest.number };
+  if (latest.state === "merged" && latest.base === branch)
+    await recordMerge(context, forge, latest);
+  state.proposals = applyPullRequestState(state.proposals, latest, branch);
+  // The edits of a reopened pull request are pending only now.
+  if (latest.state === "open") recordChoices(context, latest);
 }
 
 /** A child has a target only with `perChild`. */
-function findPullRequestTarget(setup: StackSetup): PullRequestTarget | undefined {
+export function findPullRequestTarget(setup: StackSetup): PullRequestTarget | undefined {
   const { clusterName: cluster, config, ports } = setup;
   const { pullRequest } = config.reports;
   if (pullRequest === undefined) return undefined;
@@ -153,206 +153,115 @@ function findPullRequestTarget(setup: StackSetup): PullRequestTarget | undefined
   return { forge: shared.forge, branch: shared.branchOf(head), head };
 }
 
-/** One update, given the newest pull request on the forge. */
-class PullRequestUpdate {
-  readonly #context: PullRequestContext;
-  readonly #state: PullRequestState;
-  readonly #target: PullRequestTarget;
-  readonly #latest: PullRequest | undefined;
-  readonly #open: PullRequest | undefined;
+interface Update {
+  readonly context: PullRequestContext;
+  readonly target: PullRequestTarget;
+  /** Records that the pull request matches the inputs of this update. */
+  readonly markPublished: () => void;
+}
 
-  constructor(context: PullRequestContext, target: PullRequestTarget, latest?: PullRequest) {
-    this.#context = context;
-    this.#state = context.pullRequestState;
-    this.#target = target;
-    this.#latest = latest;
-    this.#open = latest?.state === "open" ? latest : undefined;
+async function prepareOffer(
+  { context, markPublished, target }: Update,
+  planned: PlannedEdits,
+  open: PullRequest | undefined,
+): Promise<Offer> {
+  const { exchange, pullRequestState: state, reports, setup } = context;
+  const { revision: base, files, edits } = planned;
+  const added = edits
+    .map(({ proposal }) => proposal)
+    .filter(({ pullRequest }) => pullRequest !== open?.number);
+  // The pull request links to the reports, which must have its edits.
+  if (added.length > 0) {
+    await Promise.all([reports.commitQueued(), exchange.commitChildReports(added)]);
   }
+  const render = await prepareRendering(setup, target.forge, planned);
+  const message = setup.mask.apply(render(edits).message);
+  const reviews = reviewsOf(edits);
+  return {
+    kind: "offer",
+    content: {
+      branch: target.branch,
+      base,
+      files,
+      message,
+      // A pull request without a ticked edit has an empty commit, so that merging it changes nothing.
+      allowsEmpty: true,
+      mayStayBehind: true,
+      acceptsMessage: (current) => haveSameEdits(current, message),
+    },
+    describe: (body) => render(withTicks(edits, body)),
+    async beforeCreate() {
+      state.proposals = assignPullRequest(state.proposals, UNCONFIRMED_PULL_REQUEST, reviews);
+      await storeProposals(context);
+    },
+    onDone({ body, number, url }, isChanged) {
+      state.proposals = assignPullRequest(state.proposals, number, reviews);
+      state.lastSeenKey = `${number} open`;
+      state.shownAsOpen = new Set(
+        edits.flatMap(({ proposal }) => (proposal.state === "open" ? editIdentity(proposal) : [])),
+      );
+      const offered = edits.flatMap((each) => (each.isOffered ? each.edited : [])).length;
+      // The publisher detects changes by identity.
+      state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered });
+      state.isOutdated = hasNewChoice(state.proposals, readTicks(body));
+      markPublished();
+      if (isChanged) scheduleNextUpdate(context, setup.ports.clock.now());
+    },
+  };
+}
 
-  async run(): Promise<RoundOutcome> {
-    const state = this.#state;
-    const { branch } = this.#context.setup.config.source;
-    // `notes.newest` is the number of the newest pull request before Lockstep last tried to open one.
-    if (this.#latest !== undefined && this.#latest.number > state.notes.newest) {
-      state.proposals = setOpenedNumber(state.proposals, this.#latest.number);
-    }
-    recordFinished(this.#context, this.#latest);
-    if (this.#latest?.state === "merged" && this.#latest.base === branch) {
-      await recordMerge(this.#context, this.#target.forge, this.#latest);
-    }
-    state.proposals = applyPullRequestState(state.proposals, this.#latest, branch);
-    // The edits of a reopened pull request are pending only now.
-    if (this.#open !== undefined) recordChoices(this.#context, this.#open);
-    const initialInputs = currentInputs(this.#context);
-    // If a user has changed its base branch, it is not updated, and no second one is opened.
-    if (this.#open !== undefined && this.#open.base !== branch) {
-      const { number, url, base } = this.#open;
-      const offered = countOffered(state.proposals, number);
-      state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered, base });
-      state.publishedInputs = initialInputs;
-      return "unchanged";
-    }
-    const edits = await planEdits(this.#context);
-    const outcome = edits === undefined ? "unchanged" : await this.#publishOrClose(edits);
-    if (outcome === "changed" || outcome === "unchanged") {
-      state.publishedAtMs = this.#context.setup.ports.clock.now();
-      state.publishedInputs = {
-        ...initialInputs,
-        ...(edits && { proposalsKey: edits.proposalsKey }),
-      };
-    }
-    return outcome;
-  }
+async function prepareRendering(
+  { clusterName: cluster, config, linkTo }: StackSetup,
+  forge: ForgePort,
+  { edits, deferredCount, heldCount }: PlannedEdits,
+): Promise<(shown: readonly ShownEdit[]) => RenderedPullRequest> {
+  const { path, branch } = config.reports;
+  const [stack = config.name, ...otherStacks] = new Set(
+    edits.map(({ proposal }) => proposal.stack ?? config.name),
+  );
+  // Each stack has its own report, so for several the link is to their folder.
+  const isOneStack = otherStacks.length === 0;
+  const reportPath = isOneStack
+    ? reportPaths({ path, cluster, stack }).markdown
+    : `${path}/${cluster}`;
+  const url = await forge.findFileUrl({ branch, path: reportPath });
+  const link = pageLink(linkTo(isOneStack ? stack : config.name));
+  const limits = {
+    title: forge.limits.title - DRAFT_PREFIX_MAX,
+    body: forge.limits.body - link.length,
+  };
+  const report = { path: reportPath, branch, url };
+  const context = { stack: config.name, cluster, deferredCount, heldCount, report, limits };
+  return (shown) => {
+    const content = renderPullRequest({ ...context, edits: shown });
+    return { ...content, body: content.body + link };
+  };
+}
 
-  async #publishOrClose(planned: PlannedEdits): Promise<RoundOutcome> {
-    const state = this.#state;
-    const {
-      exchange,
-      reports,
-      setup: { mask },
-    } = this.#context;
-    const { revision: base, files, edits } = planned;
-    if (edits.length === 0) return this.#close();
-    const added = edits
-      .map(({ proposal }) => proposal)
-      .filter(({ pullRequest }) => pullRequest !== this.#open?.number);
-    // The pull request links to the reports, which must have its edits.
-    if (added.length > 0) {
-      await Promise.all([reports.commitQueued(), exchange.commitChildReports(added)]);
-    }
-    const render = await this.#prepareRendering(planned);
-    const message = mask.apply(render(edits).message);
-    // A pull request without a ticked edit has an empty commit, so that merging it changes nothing.
-    const pushResult = await this.#push({ base, files, message, allowsEmpty: true });
-    if (pushResult === "lost-race" || pushResult === "behind") return pushResult;
-    // Forges cannot update a description conditionally, so it is read again just before the write.
-    const open = this.#open && (await this.#readAgain(this.#open));
-    // A user's merge or close during this update must not finish edits that the user has not seen.
-    if (this.#open !== undefined && open === undefined) return "lost-race";
-    const current = withTicks(edits, open?.body ?? "");
-    const { title, body } = render(current);
-    const text = { title: mask.apply(title), body: mask.apply(body) };
-    const { number, url } = open ?? (await this.#create(text, edits));
-    const isChanged =
-      open === undefined || (await updateTitleAndBody(this.#target.forge, open, text, mask));
-    state.proposals = assignPullRequest(state.proposals, number, reviewsOf(edits));
-    state.lastSeenKey = `${number} open`;
-    state.shownAsOpen = new Set(
-      edits.flatMap(({ proposal }) => (proposal.state === "open" ? editIdentity(proposal) : [])),
-    );
-    const offered = edits.flatMap((each) => (each.isOffered ? each.edited : [])).length;
-    // The publisher detects changes by identity.
-    state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered });
-    if (current.some(({ box, isOffered }) => box?.isTicked === !isOffered)) return "outdated";
-    return pushResult === "pushed" || isChanged ? "changed" : "unchanged";
-  }
+async function prepareClosing(
+  { context, markPublished }: Update,
+  { number }: PullRequest,
+): Promise<Closing> {
+  const { pullRequestState: state, setup } = context;
+  state.pullRequest = undefined;
+  // Unlink all proposals from the pull request, so that closing it does not mark them as declined.
+  state.proposals = assignPullRequest(state.proposals, number, new Map());
+  state.notes = withOwnClose(state.notes, number, setup.ports.clock.now());
+  await storeProposals(context);
+  return {
+    kind: "close",
+    comment: CLOSING_COMMENT,
+    onDone() {
+      state.lastSeenKey = `${number} closed`;
+      markPublished();
+      scheduleNextUpdate(context, state.notes.closedAtMs);
+    },
+  };
+}
 
-  /** `undefined` if it has been closed or merged. */
-  async #readAgain({ base, number }: PullRequest): Promise<PullRequest | undefined> {
-    const { forge, head } = this.#target;
-    const found = await forge.findPullRequest({ head, base, knownNumber: number });
-    return found?.state === "open" && found.number === number ? found : undefined;
-  }
-
-  async #prepareRendering({
-    edits,
-    deferredCount,
-    heldCount,
-  }: PlannedEdits): Promise<(shown: readonly ShownEdit[]) => RenderedPullRequest> {
-    const { clusterName: cluster, config, linkTo } = this.#context.setup;
-    const { path, branch } = config.reports;
-    const { forge } = this.#target;
-    const [stack = config.name, ...otherStacks] = new Set(
-      edits.map(({ proposal }) => proposal.stack ?? config.name),
-    );
-    // Each stack has its own report, so for several the link is to their folder.
-    const isOneStack = otherStacks.length === 0;
-    const reportPath = isOneStack
-      ? reportPaths({ path, cluster, stack }).markdown
-      : `${path}/${cluster}`;
-    const url = await forge.findFileUrl({ branch, path: reportPath });
-    const link = pageLink(linkTo(isOneStack ? stack : config.name));
-    const limits = {
-      title: forge.limits.title - DRAFT_PREFIX_MAX,
-      body: forge.limits.body - link.length,
-    };
-    const report = { path: reportPath, branch, url };
-    const context = { stack: config.name, cluster, deferredCount, heldCount, report, limits };
-    return (shown) => {
-      const content = renderPullRequest({ ...context, edits: shown });
-      return { ...content, body: content.body + link };
-    };
-  }
-
-  async #push(change: Omit<ProposalChange, "expected">): Promise<RebuildResult["kind"] | "behind"> {
-    const { branch, head } = this.#target;
-    const tip = await branch.findTip();
-    const mergedCommit = this.#latest?.state === "merged" ? this.#latest.headCommit : "";
-    if (tip?.isOurs === false && ![this.#state.notes.pushed, mergedCommit].includes(tip.commit)) {
-      throw takenBranchError(head);
-    }
-    const earlierBase = await this.#findEarlierBase(tip?.base, change.base);
-    const result = await branch.rebuild({
-      ...change,
-      expected: tip?.commit,
-      earlierBase,
-      acceptsMessage: (message) => haveSameEdits(message, change.message),
-    });
-    if ("commit" in result && result.commit !== this.#state.notes.pushed) {
-      this.#state.notes = { ...this.#state.notes, pushed: result.commit };
-    }
-    return "isBehind" in result ? "behind" : result.kind;
-  }
-
-  /** A push may dismiss reviews, so an open pull request may stay on a commit that the branch still has. */
-  async #findEarlierBase(current: string | undefined, base: string): Promise<string | undefined> {
-    if (this.#open === undefined || current === undefined || current === base) return undefined;
-    const relation = await this.#context.setup.ports.source.relate(current, base);
-    return relation === "ancestor" ? current : undefined;
-  }
-
-  async #create(text: PullRequestText, edits: readonly ShownEdit[]): Promise<PullRequest> {
-    const state = this.#state;
-    const { forge, head } = this.#target;
-    // Record the attempt before opening a pull request. `UNCONFIRMED_PULL_REQUEST` stands in for its number.
-    const newest = this.#latest?.number ?? 0;
-    state.notes = { ...state.notes, newest, isUnlabelled: true, needsReviewers: true };
-    state.proposals = assignPullRequest(
-      state.proposals,
-      UNCONFIRMED_PULL_REQUEST,
-      reviewsOf(edits),
-    );
-    await this.#storeProposals();
-    const base = this.#context.setup.config.source.branch;
-    return forge.createPullRequest({ head, base, ...text });
-  }
-
-  async #close(): Promise<UpdateOutcome> {
-    const state = this.#state;
-    const { mask, ports } = this.#context.setup;
-    state.pullRequest = undefined;
-    if (this.#open === undefined) return "unchanged";
-    const { number } = this.#open;
-    // Unlink all proposals from the pull request, so that closing it does not mark them as declined.
-    state.proposals = assignPullRequest(state.proposals, number, new Map());
-    state.notes = withOwnClose(state.notes, number, ports.clock.now());
-    await this.#storeProposals();
-    await this.#target.forge.closePullRequest(number);
-    state.lastSeenKey = `${number} closed`;
-    // Schedule first, because posting the comment may fail.
-    scheduleNextUpdate(this.#context, state.notes.closedAtMs);
-    await this.#target.forge.comment(number, mask.apply(CLOSING_COMMENT));
-    return "changed";
-  }
-
-  /**
-   * Stores the proposals before a pull request is opened or closed. After a
-   * crash or a lost response, this distinguishes our own close from a user's.
-   */
-  async #storeProposals(): Promise<void> {
-    const { edits, state } = this.#context;
-    await state.writeOrThrow(() => ({ edits: edits.textToStore }));
-  }
+/** After a crash or a lost response, the stored proposals tell what Lockstep has opened or closed itself. */
+async function storeProposals({ edits, state }: PullRequestContext): Promise<void> {
+  await state.writeOrThrow(() => ({ edits: edits.textToStore }));
 }
 
 /** The edits with their boxes as this description has them. */
@@ -383,34 +292,6 @@ function withOwnClose(notes: Notes, number: number, nowMs: number): Notes {
   const increment = notes.closed === number ? 0 : 1;
   const ownCloses = isConsecutive ? notes.ownCloses + increment : 1;
   return { ...notes, closed: number, closedAtMs: nowMs, ownCloses };
-}
-
-/**
- * Gives a newly opened pull request its reviewers and labels, once. Those that a user removes later are
- * not restored.
- * @throws {ForgeError}
- */
-export async function labelPullRequest(context: PullRequestContext): Promise<void> {
-  const { pullRequestState: state, setup } = context;
-  // `newest` is the number of the newest pull request before Lockstep last tried to open one.
-  const { isUnlabelled, needsReviewers, newest } = state.notes;
-  const { number } = state.pullRequest ?? { number: 0 };
-  const forge = findPullRequestTarget(setup)?.forge;
-  if (!isUnlabelled || number <= newest || forge === undefined) return;
-  const { labels = [], reviewers = [] } = setup.config.reports.pullRequest ?? {};
-  if (needsReviewers === true) {
-    // One request for each, because a forge rejects a whole list for one unknown name.
-    for (const reviewer of reviewers) {
-      await forge.requestReview(number, reviewer).catch((error: unknown) => {
-        if (!(error instanceof ForgeError) || error.retry === "after-wait") throw error;
-        const fields = { stack: setup.config.name, reviewer, why: error.message };
-        setup.ports.log.warn("the forge refused a name in reports.pullRequest.reviewers", fields);
-      });
-    }
-    state.notes = { ...state.notes, needsReviewers: false };
-  }
-  if (labels.length > 0) await forge.addLabels(number, labels);
-  state.notes = { ...state.notes, isUnlabelled: false };
 }
 
 /**

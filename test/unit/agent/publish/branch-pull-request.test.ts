@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { BranchPullRequest } from "../../../../src/agent/publish/branch-pull-request.ts";
+import { IncidentPullRequest } from "../../../../src/agent/publish/incident-pull-request.ts";
 import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { FakePullRequests } from "../../../support/agent/fake-pull-requests.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
@@ -14,18 +14,18 @@ function openFixture() {
     errors,
     branch: forge.branchOf("fix"),
     /** A publisher with nothing in memory, as after a restart. */
-    startPublisher: () => new BranchPullRequest({ setup, errors, queue }, "fix"),
+    startPublisher: () => new IncidentPullRequest({ setup, errors, queue }, "fix"),
   };
 }
 
 /** Proposes `text` as the content of `a.yaml`. It is also the proposal's key and title. */
-async function propose(publisher: BranchPullRequest, text: string): Promise<void> {
+async function propose(publisher: IncidentPullRequest, text: string): Promise<void> {
   const files = new Map([["a.yaml", text]]);
   publisher.propose(text, async () => ({ base: "1", files, message: "m", title: text, body: "b" }));
   await publisher.settle();
 }
 
-async function close(publisher: BranchPullRequest): Promise<void> {
+async function close(publisher: IncidentPullRequest): Promise<void> {
   publisher.close("Recovered.");
   await publisher.settle();
 }

@@ -93,9 +93,9 @@ test("a revert closes the pull request, even if it arrives while the agent and t
   await run(31);
   expect(await status()).toBe("failure: it was reverted by a later commit");
   expect(west.forge.writes.slice(-3).map((each) => each.slice(0, 9))).toEqual([
-    "comment 2",
     "update 2:",
     "close 2",
+    "comment 2",
   ]);
 });
 
