@@ -1,8 +1,4 @@
-import {
-  findWindowMessage,
-  type PreviewOptions,
-  previewStacks,
-} from "../../agent/operations/preview.ts";
+import { findWindowMessage, type PreviewOptions, previewStacks } from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/target/holds/window.ts";
 import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
@@ -14,18 +10,11 @@ import { joinGraphs } from "../../core/plan/stacks/graph/graph.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
 import { reviewPlan } from "../../core/report/diff/review.ts";
 import { joinSections } from "../../core/report/diff/sections.ts";
-import {
-  findSwitchEffects,
-  precedesSwitch,
-  type StackContents,
-} from "../../core/report/diff/switch-effects.ts";
+import { orderSteps } from "../../core/report/diff/steps.ts";
+import { findSwitchEffects, precedesSwitch, type StackContents } from "../../core/report/diff/switch-effects.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { withCalls } from "../../core/report/status/calls.ts";
-import {
-  childStateOf,
-  summarizeChildren,
-  withChildren,
-} from "../../core/report/status/children.ts";
+import { childStateOf, summarizeChildren, withChildren } from "../../core/report/status/children.ts";
 import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
 import { withReturnOrder } from "../../core/report/status/return-order.ts";
 import type { StackStatus, StatusDocument } from "../../core/state/status/status-document.ts";
@@ -33,7 +22,7 @@ import type { PreviewSource } from "../arguments/command.ts";
 import { oneStackRequiredProblem } from "../arguments/problems.ts";
 import type { OpenedStack } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { type Invocation, type InvocationOf } from "../invocation/invocation.ts";
+import type { Invocation, InvocationOf } from "../invocation/invocation.ts";
 import { chooseExitCode, EXIT_CODES } from "../output/exit-code.ts";
 import { renderPlan, withoutUnchangedChildren } from "../status/plan.ts";
 import { listSwitchEffects } from "../status/switch-effects.ts";
@@ -182,10 +171,11 @@ export function renderPlanMarkdown(document: StatusDocument, ref?: string): stri
     ...each,
     problems: [...each.problems, ...(each.children?.rejected ?? [])],
   }));
+  const steps = orderSteps(document.stacks);
   const sections = stacks.map((each) => {
     const review = { ...reviewPlan(each), ref };
     const title = `Lockstep plan for ${markdownCode(each.name)}`;
-    return (lengthMax: number) => renderReview(title, review, lengthMax);
+    return (lengthMax: number) => renderReview(title, review, lengthMax, steps);
   });
   return joinSections(sections, MARKDOWN_LENGTH_MAX);
 }

@@ -19,7 +19,7 @@ import {
   type Review,
   summarizeReview,
 } from "./review.ts";
-import { waitsForDependent } from "./steps.ts";
+import { orderSteps, type PlanSteps } from "./steps.ts";
 
 /**
  * The length limit of a plan, so that it fits a comment on every forge. GitHub has the lowest
@@ -41,14 +41,16 @@ const TRUNCATION_NOTICE =
  * A plan in Markdown. All text from manifests and servers is in code spans or blocks.
  *
  * @param title Markdown, which is not escaped.
+ * @param steps Those of all plans that are carried out together with this one.
  */
 export function renderReview(
   title: string,
   review: Review,
   lengthMax = MARKDOWN_LENGTH_MAX,
+  steps = orderSteps(review.plan ? [review.plan] : []),
 ): string {
   const head = [`### ${title}`, `**${summarizeReview(review)}**`, ...review.notes];
-  const tables = listTables(review).filter(({ rows }) => rows.length > 0);
+  const tables = listTables(review, steps).filter(({ rows }) => rows.length > 0);
   let rowsMax = ROWS_MAX;
   while (rowsMax > 0 && renderTables(tables, rowsMax).length > lengthMax / 2) {
     rowsMax = Math.floor(rowsMax / 2);
@@ -73,9 +75,8 @@ function renderTables(tables: readonly Table[], rowsMax: number): string {
     .join("\n\n");
 }
 
-function listTables(review: Review): readonly Table[] {
+function listTables(review: Review, steps: PlanSteps): readonly Table[] {
   const { changes, orphans, name } = review;
-  const steps = numberSteps(changes);
   const hasWaits = changes.some((each) => waitsText(each, review) !== "");
   return [
     {
@@ -85,7 +86,7 @@ function listTables(review: Review): readonly Table[] {
     {
       title: "Rollout order",
       columns: ["Step", "Object", "Action", ...(hasWaits ? ["Waits for"] : [])],
-      rows: steps.map(([each, step]) =>
+      rows: sortByStep(review, steps).map(({ object: each, step }) =>
         markdownRow([
           String(step),
           markdownCode(name(each.id)),
@@ -101,18 +102,15 @@ function listTables(review: Review): readonly Table[] {
   ];
 }
 
-/** The changes in order, each with its step. Those that wait for dependents come last, in reverse. */
-function numberSteps(
-  changes: Review["changes"],
-): readonly (readonly [Review["changes"][number], number])[] {
-  const lastTier = changes.reduce((max, { tier }) => Math.max(max, tier), 0);
-  const ranked = changes
-    .map(
-      (each) => [each, waitsForDependent(each) ? 2 * lastTier + 1 - each.tier : each.tier] as const,
-    )
-    .toSorted(([, a], [, b]) => a - b);
-  const ranks = [...new Set(ranked.map(([, rank]) => rank))];
-  return ranked.map(([each, rank]) => [each, ranks.indexOf(rank) + 1]);
+function sortByStep({ changes, plan }: Review, { stepOf }: PlanSteps) {
+  // A preview's changes are copies, without what its readers may not see.
+  const steps = new Map(plan?.objects.map((each) => [each.id, stepOf(each)]));
+  const rows = changes.map((object) => ({ object, step: steps.get(object.id) ?? 1 }));
+  return rows.toSorted((a, b) => rankOf(a.step) - rankOf(b.step) || a.object.tier - b.object.tier);
+}
+
+function rankOf(step: number | "held"): number {
+  return step === "held" ? Number.MAX_SAFE_INTEGER : step;
 }
 
 function orphanText(orphan: Review["orphans"][number], { name }: Review): string {

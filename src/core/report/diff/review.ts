@@ -28,7 +28,8 @@ export interface PredictedFailure {
 /** A plan, arranged for a reviewer. */
 export interface Review {
   readonly name: ObjectNamer;
-  /** The objects that change, in rollout order. */
+  /** The whole plan, which numbers the steps of `changes`. Absent for a review of several stacks. */
+  readonly plan?: StackStatus;
   readonly changes: readonly ObjectStatus[];
   readonly orphans: StackStatus["orphans"];
   readonly failures: readonly PredictedFailure[];
@@ -50,6 +51,7 @@ export function reviewPlan(status: StackStatus): Review {
   );
   return {
     name: createObjectNamer(status),
+    plan: status,
     changes,
     orphans: isValid ? status.orphans : [],
     failures: findFailures(status),

@@ -107,6 +107,6 @@ function findUnnamedWaits(
     : [];
 }
 
-export function waitsForDependent({ blockers }: ObjectStatus): boolean {
+function waitsForDependent({ blockers }: ObjectStatus): boolean {
   return blockers.some(({ reason }) => reason === "DependentFirst" || reason === "VersionAhead");
 }

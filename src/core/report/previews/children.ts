@@ -4,6 +4,7 @@ import { countText } from "../../model/base/text.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../diff/markdown.ts";
 import { distinctFailures, type Review, summarizeReview } from "../diff/review.ts";
 import { joinSections } from "../diff/sections.ts";
+import { orderSteps, type PlanSteps } from "../diff/steps.ts";
 import { listNames } from "../messages/child-names.ts";
 import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
@@ -113,9 +114,10 @@ export function renderStackReviews(
   );
   const table = markdownTable({ columns: ["Stack", "Change", "Objects"], rows }, ROWS_MAX);
   const text = `${renderReview(title, headerReview, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
+  const steps = orderSteps(stacks.flatMap(({ review }) => review.plan ?? []));
   const sections = sorted.map((stack) => {
     const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;
-    return (lengthMax: number) => renderSection(stack, lengthMax, isOpen);
+    return (lengthMax: number) => renderSection(stack, steps, lengthMax, isOpen);
   });
   return text + joinSections(sections, MARKDOWN_LENGTH_MAX - text.length);
 }
@@ -127,12 +129,18 @@ function urgencyOf({ change, review }: StackReview): number {
   return change === "removed" ? 1 : 0;
 }
 
-function renderSection(stack: StackReview, lengthMax: number, isOpen: boolean): string {
+function renderSection(
+  stack: StackReview,
+  steps: PlanSteps,
+  lengthMax: number,
+  isOpen: boolean,
+): string {
   const { name, change, review, hold } = stack;
   const failures = review.failures.filter(({ message }) => !isMissingPermission(message));
   const notes = hold === undefined ? review.notes : [`**Held:** ${hold}`, ...review.notes];
   const shownReview = { ...review, failures, notes, summary: summarizeReview(review) };
-  const text = renderReview(`Stack ${markdownCode(name)}: ${change}`, shownReview, lengthMax);
+  const title = `Stack ${markdownCode(name)}: ${change}`;
+  const text = renderReview(title, shownReview, lengthMax, steps);
   // A stack's name is validated, so it is safe in HTML.
   return isOpen ? text : `<details><summary>${name}</summary>\n\n${text}\n</details>\n`;
 }
