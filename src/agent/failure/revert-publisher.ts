@@ -5,12 +5,27 @@ import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { TAKEN_OVER } from "../../core/release/response/obstacles.ts";
 import { findRevertScope, narrowFailure } from "../../core/release/response/revert-scope.ts";
-import { BOTH_FAIL_COMMENT, describeRevertPullRequest, RECOVERY_COMMENT, type RevertedStack } from "../../core/report/messages/revert.ts";
-import { parseFailure, type Revert, type UnresolvedFailure, updateFailure } from "../../core/state/records/stored-failure.ts";
+import {
+  BOTH_FAIL_COMMENT,
+  describeRevertPullRequest,
+  RECOVERY_COMMENT,
+  type RevertedStack,
+} from "../../core/report/messages/revert.ts";
+import {
+  parseFailure,
+  type Revert,
+  type UnresolvedFailure,
+  updateFailure,
+} from "../../core/state/records/stored-failure.ts";
 import { recordedCommit } from "../../core/state/status/named-commit.ts";
 import { isUndoneCleared } from "../../core/state/status/rollout-record.ts";
 import type { PublisherContext } from "../publish/context.ts";
-import { incidentBranchOf, mayOpenPullRequests, type Proposal, IncidentPullRequest } from "../publish/incident-pull-request.ts";
+import {
+  IncidentPullRequest,
+  incidentBranchOf,
+  mayOpenPullRequests,
+  type Proposal,
+} from "../publish/incident-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { LocalStacks } from "../stacks/tip-state.ts";
 import type { StateStore } from "../state/store.ts";

@@ -4,7 +4,7 @@ import {
 } from "../../core/edits/proposals/proposal.ts";
 import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
 import { truncate } from "../../core/model/base/text.ts";
-import type { ForgePort, PullRequest, PullRequestText } from "../../ports/forge-port.ts";
+import type { ForgePort, PullRequest } from "../../ports/forge-port.ts";
 import type {
   ProposalBranchPort,
   ProposalChange,
@@ -105,28 +105,15 @@ export class PullRequestWriter {
   }
 
   async offer(offer: Offer): Promise<WriteOutcome> {
-    const { forge } = this.#route;
-    const { mask } = this.#setup;
     const seenNumber = this.open?.number;
     const pushed = offer.content && (await this.#push(offer.content));
     if (pushed?.kind === "lost-race") return pushed.isBehind ? "behind" : "lost-race";
     if (pushed?.kind === "empty") return "done";
     // Forges cannot update a description conditionally, so it is read again just before the write.
     if (pushed !== undefined && seenNumber !== undefined) await this.find(seenNumber);
-    const { open } = this;
     // A user who has merged or closed it meanwhile has not seen this offer.
-    if (open?.number !== seenNumber) return "lost-race";
-    const wanted = offer.describe(open?.body ?? "");
-    // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
-    const prefix = DRAFT.exec(open?.title ?? "")?.[0] ?? "";
-    const title = mask.apply(
-      prefix + truncate(wanted.title, forge.limits.title - DRAFT_PREFIX_MAX),
-    );
-    const text = { title, body: mask.apply(wanted.body) };
-    const isSame = open?.title === text.title && open.body.trim() === text.body.trim();
-    this.#assertMayWrite();
-    if (open !== undefined && !isSame) await forge.updatePullRequest(open.number, text);
-    offer.onDone(open ?? (await this.#create(offer, text)), !isSame || pushed?.kind === "pushed");
+    if (this.open?.number !== seenNumber) return "lost-race";
+    await this.#describe(offer, pushed?.kind === "pushed");
     return "done";
   }
 
@@ -169,7 +156,6 @@ export class PullRequestWriter {
 
   async #push(content: BranchContent): Promise<RebuildResult> {
     const { branch, mayStayBehind, message, yieldsToUser, ...change } = content;
-    const { mask, ports } = this.#setup;
     const tip = await branch.findTip();
     const merged = this.#latest?.state === "merged" ? this.#latest.headCommit : "";
     if (tip?.isOurs === false && ![this.#store.notes.pushed, merged].includes(tip.commit)) {
@@ -179,26 +165,45 @@ export class PullRequestWriter {
         `branch ${this.#route.head} has commits that Lockstep did not push and will not overwrite; merge or close its pull request and delete the branch to get a new one`,
       );
     }
-    const current = (mayStayBehind === true && this.open && tip?.base) || change.base;
-    const isBehind =
-      current !== change.base && (await ports.source.relate(current, change.base)) === "ancestor";
+    const current = mayStayBehind === true && this.open ? tip?.base : undefined;
+    const earlierBase = await this.#ifAncestor(current, change.base);
     this.#assertMayWrite();
     const result = await branch.rebuild({
       ...change,
-      message: mask.apply(message),
+      message: this.#setup.mask.apply(message),
       expected: tip?.commit,
-      earlierBase: isBehind ? current : undefined,
+      earlierBase,
     });
     if ("commit" in result) this.#note({ pushed: result.commit });
     return result;
   }
 
-  async #create({ beforeCreate }: Offer, text: PullRequestText): Promise<PullRequest> {
+  async #ifAncestor(commit: string | undefined, base: string): Promise<string | undefined> {
+    if (commit === undefined || commit === base) return undefined;
+    const relation = await this.#setup.ports.source.relate(commit, base);
+    return relation === "ancestor" ? commit : undefined;
+  }
+
+  /** Gives the open pull request its title and body, or creates one with them. */
+  async #describe({ beforeCreate, describe, onDone }: Offer, isPushed: boolean): Promise<void> {
     const { base, forge, head } = this.#route;
+    const { mask } = this.#setup;
+    const { open } = this;
+    const wanted = describe(open?.body ?? "");
+    // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
+    const prefix = DRAFT.exec(open?.title ?? "")?.[0] ?? "";
+    const title = prefix + truncate(wanted.title, forge.limits.title - DRAFT_PREFIX_MAX);
+    const text = { title: mask.apply(title), body: mask.apply(wanted.body) };
+    this.#assertMayWrite();
+    if (open !== undefined) {
+      const isSame = open.title === text.title && open.body.trim() === text.body.trim();
+      if (!isSame) await forge.updatePullRequest(open.number, text);
+      return onDone(open, isPushed || !isSame);
+    }
     this.#note({ newest: this.#latest?.number ?? 0, isUnlabelled: true, needsReviewers: true });
     await beforeCreate?.();
     this.#latest = await forge.createPullRequest({ head, base, ...text });
-    return this.#latest;
+    onDone(this.#latest, true);
   }
 
   #note(change: Partial<StoredProposals["notes"]>): void {

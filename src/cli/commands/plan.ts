@@ -1,4 +1,8 @@
-import { findWindowMessage, type PreviewOptions, previewStacks } from "../../agent/operations/preview.ts";
+import {
+  findWindowMessage,
+  type PreviewOptions,
+  previewStacks,
+} from "../../agent/operations/preview.ts";
 import { findClosedWindow } from "../../agent/target/holds/window.ts";
 import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
@@ -11,10 +15,18 @@ import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdo
 import { reviewPlan } from "../../core/report/diff/review.ts";
 import { joinSections } from "../../core/report/diff/sections.ts";
 import { orderSteps } from "../../core/report/diff/steps.ts";
-import { findSwitchEffects, precedesSwitch, type StackContents } from "../../core/report/diff/switch-effects.ts";
+import {
+  findSwitchEffects,
+  precedesSwitch,
+  type StackContents,
+} from "../../core/report/diff/switch-effects.ts";
 import { markdownCode } from "../../core/report/messages/markdown.ts";
 import { withCalls } from "../../core/report/status/calls.ts";
-import { childStateOf, summarizeChildren, withChildren } from "../../core/report/status/children.ts";
+import {
+  childStateOf,
+  summarizeChildren,
+  withChildren,
+} from "../../core/report/status/children.ts";
 import { withGraphFindings } from "../../core/report/status/graph-findings.ts";
 import { withReturnOrder } from "../../core/report/status/return-order.ts";
 import type { StackStatus, StatusDocument } from "../../core/state/status/status-document.ts";

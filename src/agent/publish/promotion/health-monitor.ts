@@ -24,7 +24,7 @@ import type { StackStatus } from "../../../core/state/status/status-document.ts"
 import { pause } from "../../runtime/timers.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
-import type { StackRegistry } from "../../stacks/registry.ts";
+import type { RegisteredStack, StackRegistry } from "../../stacks/registry.ts";
 import type { PublisherContext } from "../context.ts";
 
 export const SAMPLE_INTERVAL_MS = 1_000;
@@ -192,9 +192,8 @@ export class HealthMonitor {
   #sampleStack(name: string): StackSample {
     const local = this.#deps.registry.get(name);
     const status = this.#ownStatusOf(name);
-    const { active, changes, desired, loader, tip = status.tip, tipRevision } = local?.source ?? {};
+    const { active, changes, desired, loader } = local?.source ?? {};
     const records = this.#recordsOf(name);
-    const isExamining = tipRevision !== undefined && changes?.hasExamined(tip) === false;
     // A stack's records are missing while its state is read again.
     const isAssessed =
       local === undefined ||
@@ -207,7 +206,7 @@ export class HealthMonitor {
       records,
       rolledBackFrom: status.rollback?.from,
       footprint: footprintOf(active),
-      isDeciding: tip !== status.tip || isExamining,
+      isDeciding: local !== undefined && isDeciding(local.source, status),
       // For a stack in another process, its rollouts give a rough log.
       changeLog: local ? changes?.log : readChangeLog(undefined, records, status),
     };
@@ -245,6 +244,12 @@ function scopeOf(stacks: Stacks): Scope {
   const names = new Set(stacks.map(({ name }) => name));
   const roots = stacks.filter(({ parent }) => !names.has(parent?.name ?? ""));
   return { names: [...names], roots: roots.map(({ name }) => name) };
+}
+
+/** Whether the stack's status or its log of changes may still lack what the tip changes. */
+function isDeciding(source: RegisteredStack["source"], status: StackStatus): boolean {
+  const { changes, tip, tipRevision } = source;
+  return tip !== status.tip || (tipRevision !== undefined && !changes.hasExamined(tip));
 }
 
 function footprintOf(checkout: Checkout | undefined): Footprint {

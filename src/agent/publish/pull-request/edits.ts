@@ -4,7 +4,14 @@ import { isByProgram } from "../../../core/drift/edits.ts";
 import { boxKeyOf, isChosen } from "../../../core/edits/proposals/boxes.ts";
 import { restoreValues } from "../../../core/edits/proposals/candidates.ts";
 import { isPending, markMerged } from "../../../core/edits/proposals/outcomes.ts";
-import { editIdentity, isNewObject, type ProposalList, type ProposedDrift, type ProposedEdit, type StoredProposals } from "../../../core/edits/proposals/proposal.ts";
+import {
+  editIdentity,
+  isNewObject,
+  type ProposalList,
+  type ProposedDrift,
+  type ProposedEdit,
+  type StoredProposals,
+} from "../../../core/edits/proposals/proposal.ts";
 import type { ShownEdit } from "../../../core/edits/proposals/pull-request.ts";
 import { selectForPullRequest, sortNewestFirst } from "../../../core/edits/proposals/selection.ts";
 import type { PullRequestStatus } from "../../../core/state/status/status-document.ts";

@@ -131,8 +131,9 @@ async function recordOutcome(
     }
     state.notes = { ...state.notes, finished: latest.number };
   }
-  if (latest.state === "merged" && latest.base === branch)
+  if (latest.state === "merged" && latest.base === branch) {
     await recordMerge(context, forge, latest);
+  }
   state.proposals = applyPullRequestState(state.proposals, latest, branch);
   // The edits of a reopened pull request are pending only now.
   if (latest.state === "open") recordChoices(context, latest);

@@ -39,6 +39,6 @@ test.each([
     const name = /(?:change|create) +ConfigMap\S*\/(\w)\b/.exec(line)?.[1];
     return name === undefined ? [] : `${step} ${name}`;
   });
-  expect(inTerminal, lines.join("\n")).toEqual(expected);
+  expect(inTerminal).toEqual(expected);
   expect([...rows].map(([, number, name]) => `${number} ${name}`)).toEqual(expected);
 });

@@ -23,7 +23,7 @@ test.each([
   ["a partial revert without a version", ["1x 1x", "1y 1y", "1x 1y"], []],
 ])("the reverts in a log with %s", (_, commits, expected) => {
   const found = listReverts(logOf(commits)).map(
-    ({ revert, undone }) => `${revert.commit} undoes ${undone.map(({ commit }) => commit)}`,
+    ({ revert, undone }) => `${revert.commit} undoes ${undone.map(({ commit }) => commit).join()}`,
   );
   expect(found).toEqual(expected);
 });

@@ -19,12 +19,20 @@ function at(timeMs: number): string {
   return new Date(timeMs).toISOString();
 }
 
+function extend({ changes, through }, { tip, version, wanted }, seenAt: string) {
+  if (changes[0]?.content === wanted) return { through: tip, changes };
+  const { after: before, version: earlier } = changes[0]?.objects[0] ?? {};
+  const moved = { before: earlier?.after ?? null, after: version };
+  const objects = [{ id: "Deployment", before, after: wanted, version: moved }];
+  const change = { commit: tip, arrival: tip, seenAt, content: wanted, objects };
+  return { through: tip, changes: [change, ...changes.map((each) => ({ through, ...each }))] };
+}
+
 /** Each step lasts 20 seconds, in which one stack is healthy. */
 function play(steps: readonly Step[], { restarts = false } = {}) {
   let log = new CandidateLog();
   let records = [];
-  let changes = [];
-  let through = "";
+  let changeLog = { through: "", changes: [] };
   for (const [index, step] of steps.entries()) {
     const { tip, content, commit = tip, wanted = content, version = "1", isRolledBack } = step;
     const start = at(index * 20_000);
@@ -34,14 +42,7 @@ function play(steps: readonly Step[], { restarts = false } = {}) {
       const ended = records.map((each) => ({ ...each, healthy: { to: start, ...each.healthy } }));
       records = [{ commit, content, trigger, start, versions, healthy: { from: start } }, ...ended];
     }
-    if (changes[0]?.content !== wanted) {
-      const { after: before, version: earlier } = changes[0]?.objects[0] ?? {};
-      const moved = { before: earlier?.after ?? null, after: version };
-      const objects = [{ id: "Deployment", before, after: wanted, version: moved }];
-      const ended = changes.map((each) => ({ through, ...each }));
-      changes = [{ commit: tip, arrival: tip, seenAt: start, content: wanted, objects }, ...ended];
-    }
-    through = tip;
+    changeLog = extend(changeLog, { tip, wanted, version }, start);
     const stack = {
       name: "web",
       content,
@@ -50,7 +51,7 @@ function play(steps: readonly Step[], { restarts = false } = {}) {
       rolledBackFrom: isRolledBack ? "c2" : undefined,
       footprint: [],
       isDeciding: false,
-      changeLog: { through, changes },
+      changeLog,
     } as const;
     if (restarts) log = new CandidateLog(structuredClone(log.stored));
     for (const offsetMs of [0, 19_000]) {
