@@ -208,7 +208,7 @@ function listReaders(
     const unread = findUnreadSource(known, writes);
     const change = { id: sourceId, rollout: newest.number, at: preciseTime(nowMs) };
     const source =
-      isReadAtStart && unread?.isReadAtStart
+      isReadAtStart && unread?.isReadAtStart && newest.trigger !== "rollback"
         ? unread
         : { ...change, ...(isReadAtStart && { isReadAtStart }) };
     const excuse = wasFailing(id, known, writes) && ({ wasCrashing: true } as const);
@@ -217,18 +217,20 @@ function listReaders(
   });
 }
 
-/** The change of a ConfigMap or Secret with which no pod of a workload has started yet. */
+/** The change of a ConfigMap or Secret with which no pod of a workload has started yet. A rollback's is not new. */
 function findUnreadSource(
   known: WatchedWorkload | undefined,
-  { snapshot }: Writes,
+  { earlier, snapshot }: Writes,
 ): WatchedWorkload["source"] {
   if (known?.source === undefined || known.source.rollout < known.rollout) return undefined;
-  const { changedAt = "", endedAt, hasNewPods } = known;
+  const { changedAt = "", endedAt, hasNewPods, source } = known;
+  const { trigger } = earlier.find(({ number }) => number === source.rollout) ?? {};
+  if (trigger === "rollback") return undefined;
   // Those pods may be gone, because another tool's write is seen only afterwards.
-  const hasRolledSince = Date.parse(changedAt) >= Date.parse(known.source.at);
+  const hasRolledSince = Date.parse(changedAt) >= Date.parse(source.at);
   if (hasNewPods && endedAt && hasRolledSince) return undefined;
   const rollouts: ReadonlyMap<string, RolloutStatus> = snapshot.rollouts;
-  return hasStartedSince(rollouts.get(known.id), known.source.at) ? undefined : known.source;
+  return hasStartedSince(rollouts.get(known.id), source.at) ? undefined : source;
 }
 
 /** New pods get a judgement of their own, unless something else that is still in trouble excuses them. */

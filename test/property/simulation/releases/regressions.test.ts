@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { series } from "../../../support/agent/fake-external.ts";
+import { playCauses } from "./causes.ts";
 import { ReleaseLaws } from "./laws.ts";
 import type { Behavior } from "./pod.ts";
 import { type ReleaseSettings, ReleaseWorld } from "./world.ts";
@@ -158,4 +159,8 @@ test("one crash just before a bad release leaves the first rollout a target", as
   expect(world.versionOf("db")).toBe(2);
   await world.wait(300_000);
   expect(world.versionOf("db")).toBe(1);
+});
+
+test("a ConfigMap that a rollback took back casts no doubt on that rollback's target", async () => {
+  expect((await playCauses(29)).violations).toEqual([]);
 });
