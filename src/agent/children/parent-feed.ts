@@ -116,10 +116,7 @@ export class ParentFeed {
     return this.hasPassedOn && commitFor(this.#record, child, tip) === tip;
   }
 
-  /**
-   * The newest commit of the parent at which the child is known to be as it was at `commit`.
-   * @param commit Empty for a child that did not exist.
-   */
+  /** The newest commit of the parent at which the child is known to be as it was at `commit`. */
   findUnchangedThrough(child: string, commit: string): string {
     const unchanged = this.#unchanged.get(child);
     return unchanged?.from === commit ? unchanged.through : commit;
@@ -182,18 +179,12 @@ export class ParentFeed {
   }
 
   /** A child that still runs at the commit where it stayed has not got a new declaration either. */
-  #recordUnchanged(previous: ParentRecord, { commit, declarations }: ParentRecord): void {
+  #recordUnchanged(previous: ParentRecord, { commit }: ParentRecord): void {
     if (["", commit].includes(previous.commit) || previous.declarations === undefined) return;
-    const earlierNames = new Set(previous.declarations.children.map(({ name }) => name));
-    const names = new Set([
-      ...earlierNames,
-      ...(declarations?.children ?? []).map(({ name }) => name),
-    ]);
-    const entries = [...names].flatMap((name) => {
-      const from = earlierNames.has(name) ? previous.staysAt.get(name) : "";
-      const isUnchanged = from === "" || from === this.#family.running(name)?.source.tip;
+    const entries = previous.declarations.children.flatMap(({ name }) => {
+      const from = previous.staysAt.get(name);
       const entry =
-        from !== undefined && isUnchanged
+        from !== undefined && from === this.#family.running(name)?.source.tip
           ? { from, through: previous.commit }
           : this.#unchanged.get(name);
       return entry === undefined ? [] : [[name, entry] as const];

@@ -10,7 +10,7 @@ import {
   isSameApplication,
   listDataManifests,
 } from "../../core/plan/prune/probable-move.ts";
-import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { createStackWait } from "../../core/plan/stacks/stack-wait.ts";
 import { PRUNE_TRAILER } from "../../core/state/objects/state-config-map.ts";
 import { readRecordedChild } from "../../core/state/records/child-record.ts";
 import { readObjectIds } from "./predecessors.ts";

@@ -4,11 +4,11 @@ import type { Declaration } from "../../core/children/declarations/declarations.
 import { ProjectIndex } from "../../core/children/project-index.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { describeRef } from "../../core/config/git/ref.ts";
+import { fetcherOf } from "../../core/config/stack-set.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { ProjectWait } from "../target/holds/context.ts";
-import { fetcherOf } from "./prune-totals.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 import type { StartingRelatives } from "./starting-relatives.ts";

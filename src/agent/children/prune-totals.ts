@@ -4,6 +4,7 @@ import {
   environmentKeyOf,
   isForeignEnvironment,
 } from "../../core/config/environments/settings.ts";
+import { fetcherOf } from "../../core/config/stack-set.ts";
 import type {
   AwaitedReplacement,
   FamilyPrunes,
@@ -251,13 +252,4 @@ function isBroken({ errors, source }: RunningStack): boolean {
     source.target.state === "failed" ||
     (clusterError !== undefined && !TRANSIENT_ERRORS.has(clusterError.code))
   );
-}
-
-/** The stack or ancestor that fetches a stack's commits. A user confirms the family's prunes there. */
-export function fetcherOf(
-  config: StackConfig,
-  stacks: Pick<ReadonlyMap<string, StackConfig>, "get">,
-): StackConfig {
-  const ancestors = (config.parent?.lineage ?? []).flatMap((name) => stacks.get(name) ?? []);
-  return [...ancestors, config].findLast(({ parent }) => parent?.sharesCommit !== true) ?? config;
 }

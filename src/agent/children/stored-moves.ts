@@ -5,7 +5,7 @@ import { idOf } from "../../core/model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type StackWait } from "../../core/plan/model/snapshot.ts";
 import { findLeftData, isSameApplication } from "../../core/plan/prune/probable-move.ts";
-import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { createStackWait } from "../../core/plan/stacks/stack-wait.ts";
 import { confirmsPrune, stateConfigMapId } from "../../core/state/objects/state-config-map.ts";
 import { readRecordedChild } from "../../core/state/records/child-record.ts";
 import { readLive } from "../runtime/reads.ts";

@@ -26,12 +26,14 @@ import {
 } from "../../core/state/records/stored-failure.ts";
 import { isUndoneCleared, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
+import type { AwaitedDependent } from "../../core/state/status/status-predicates.ts";
+import { listAwaitedDependents } from "../../core/state/status/status-predicates.ts";
+import { listForeignTargets } from "../../core/waits/going-back.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
-import { LinkedRollbacks } from "./linked-rollbacks.ts";
 import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-publisher.ts";
 
 interface Deps extends RevertDeps {
@@ -62,7 +64,6 @@ interface Pass {
 export class FailureResponder {
   readonly #deps: Deps;
   readonly #timer: Timer;
-  readonly #linked: LinkedRollbacks;
   readonly #revertPublisher: RevertPublisher | undefined;
   /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
@@ -74,7 +75,6 @@ export class FailureResponder {
     const { setup } = deps;
     this.#deps = deps;
     this.#timer = new Timer(setup.ports.clock);
-    this.#linked = new LinkedRollbacks(setup.config.name, deps.registry);
     this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#deps);
   }
 
@@ -131,9 +131,9 @@ export class FailureResponder {
     const { queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     this.#actsAtMs = undefined;
-    this.#linked.update(status, state.current?.content.rollback?.follows);
-    if (this.#linked.hasFollowedEnded) await this.#endFollowingRollback();
-    await this.#updateFailureAndRollback(snapshot, status);
+    const awaited = this.#findAwaited(snapshot);
+    await this.#endFollowingRollback();
+    await this.#updateFailureAndRollback(snapshot, status, awaited);
     await this.#revertPublisher?.update();
     this.#knownObstacle = this.#findKnownObstacle(status);
     const { onFailure, revertPullRequest } = this.status;
@@ -183,7 +183,6 @@ export class FailureResponder {
 
   stop(): void {
     this.#timer.stop();
-    this.#linked.stop();
     this.#revertPublisher?.stop();
   }
 
@@ -191,9 +190,24 @@ export class FailureResponder {
     return parseFailure(this.#deps.state.current?.content.failure);
   }
 
+  /** What the rollbacks of its targets' stacks wait for. The lookups ask for a pass when such a rollback changes or ends. */
+  #findAwaited({ desired }: Snapshot): readonly AwaitedDependent[] {
+    const { registry, setup } = this.#deps;
+    const targets = setup.workingSet.call(listForeignTargets, desired.graph);
+    const owners = new Set(
+      targets.flatMap((key) => [...registry.objects.find(key, setup.config.name)]),
+    );
+    return [...owners]
+      .flatMap((name) => registry.recordOf(name) ?? [])
+      .flatMap(({ ownStatus }) => listAwaitedDependents(ownStatus));
+  }
+
   /** The stack's own change was not at fault, so it may be rolled back again. Its gates hold it meanwhile. */
   async #endFollowingRollback(): Promise<void> {
-    const { queue, state } = this.#deps;
+    const { queue, registry, state } = this.#deps;
+    const { pin } = registry.recordOf(state.current?.content.rollback?.follows ?? "") ?? {};
+    // A stack that is starting, or does not run here, is not known to have ended its rollback.
+    if (pin === undefined || pin.rollback !== undefined) return;
     const isWritten = await state.write(({ failure, rollback }) =>
       rollback?.follows !== undefined
         ? { rollback: undefined, failure: updateFailure(failure, NO_FAILURE) }
@@ -202,12 +216,16 @@ export class FailureResponder {
     if (isWritten) queue.requestPass();
   }
 
-  async #updateFailureAndRollback(snapshot: Snapshot, status: StackStatus): Promise<void> {
+  async #updateFailureAndRollback(
+    snapshot: Snapshot,
+    status: StackStatus,
+    awaited: readonly AwaitedDependent[],
+  ): Promise<void> {
     const { queue, rollouts, source, state } = this.#deps;
     const blamed =
       snapshot.isRollback === true
         ? undefined
-        : blameForTarget(rollouts.records, this.#linked.awaited, snapshot.desired.graph);
+        : blameForTarget(rollouts.records, awaited, snapshot.desired.graph);
     const isOver =
       !this.#isEnabled || (blamed === undefined && this.#hasRecovered(snapshot, status));
     if (isOver || isUndoneCleared(rollouts.records)) {

@@ -1,5 +1,6 @@
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
+import { fetcherOf } from "../../core/config/stack-set.ts";
 import { isAlreadyInGit } from "../../core/drift/adopt/eligibility.ts";
 import type { Drift } from "../../core/drift/drift.ts";
 import { markAdopted } from "../../core/edits/log/adopted.ts";
@@ -20,7 +21,6 @@ import type { StackDifferences } from "../../core/report/documents/difference.ts
 import { describeDifferences } from "../../core/report/messages/differences.ts";
 import { readStatus } from "../../core/state/records/stored-status.ts";
 import type { ErrorStatus, StackStatus } from "../../core/state/status/status-document.ts";
-import { fetcherOf } from "../children/prune-totals.ts";
 import { readWithheldEdits } from "../disclosure/edit-secret.ts";
 import type { PassOutcome } from "../reconcile/pass.ts";
 import { addDiffs } from "../reconcile/planning/diffs.ts";

@@ -47,7 +47,7 @@ interface RevisionChecks {
 interface Deps {
   readonly setup: StackSetup;
   readonly cache: Pick<ClusterCache, "relatedReadsOf" | "readOwned" | "runScriptsOn" | "servedBy">;
-  readonly dependencies: Pick<StackDependencies, "findWaitFor">;
+  readonly dependencies: Pick<StackDependencies, "readEdges">;
   readonly requests: SlowRequests;
   readonly source: Pick<SourceTracker, "loader">;
 }
@@ -78,7 +78,7 @@ export class HealthChecks {
     return this.#deps.setup.ports.clock.now() + (isProgressing ? POLL_MS : STALLED_POLL_MS);
   }
 
-  async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
+  async update({ plan, snapshot }: PlannedPass): Promise<void> {
     const { desired } = snapshot;
     const { config, ports, rules } = this.#deps.setup;
     if (config.gates.healthChecks === undefined || this.#passedDesiredState === desired) return;
@@ -92,7 +92,7 @@ export class HealthChecks {
     const content = this.#deps.source.loader.digestContent(desired);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
-    const unmet = await this.#refreshUnmet(desired, isSinglePass);
+    const unmet = await this.#refreshUnmet(desired);
     this.#unmet = unmet.map(({ isRecovering = false, ...each }) => ({
       ...each,
       isProgressing: each.isProgressing && (isRecovering || !isPastDeadline),
@@ -101,10 +101,7 @@ export class HealthChecks {
   }
 
   /** Runs the checks, unless they are still running or have just finished. Returns their latest result. */
-  async #refreshUnmet(
-    desired: DesiredState,
-    isSinglePass: boolean,
-  ): Promise<readonly UnmetCheck[]> {
+  async #refreshUnmet(desired: DesiredState): Promise<readonly UnmetCheck[]> {
     if (this.#checks?.desired !== desired) {
       this.#checks = { desired, unmet: BEING_READ, isRunning: false, hasLateResult: false };
     }
@@ -114,7 +111,7 @@ export class HealthChecks {
       await this.#deps.requests.run({
         keys: [],
         send: async () => {
-          checks.unmet = await this.#runChecks(desired, isSinglePass).finally(() => {
+          checks.unmet = await this.#runChecks(desired).finally(() => {
             checks.isRunning = false;
           });
         },
@@ -127,13 +124,13 @@ export class HealthChecks {
     return checks.unmet;
   }
 
-  async #runChecks(desired: DesiredState, isSinglePass: boolean): Promise<readonly UnmetCheck[]> {
+  async #runChecks(desired: DesiredState): Promise<readonly UnmetCheck[]> {
     const { config, ports } = this.#deps.setup;
     const lists = new OwnedLists(ports.cluster);
     const results = await Promise.all([
       ...listHealthCheckRefs(config).map(async (ref) => this.#checkObject(ref, desired, lists)),
       ...(config.gates.healthChecks ?? []).flatMap(({ stack }) =>
-        stack === undefined ? [] : [this.#checkStack(stack, desired, isSinglePass)],
+        stack === undefined ? [] : [this.#checkStack(stack, desired)],
       ),
     ]);
     return results.filter((each) => each !== undefined);
@@ -173,11 +170,7 @@ export class HealthChecks {
       : { target, message, isProgressing: true, isRecovering: true };
   }
 
-  async #checkStack(
-    name: string,
-    desired: DesiredState,
-    isSinglePass: boolean,
-  ): Promise<UnmetCheck | undefined> {
+  async #checkStack(name: string, desired: DesiredState): Promise<UnmetCheck | undefined> {
     const { config, stacks } = this.#deps.setup;
     const target = `stack ${name}`;
     const awaited = stacks.current.get(name);
@@ -193,8 +186,9 @@ export class HealthChecks {
       const message = "it depends on this stack; remove the check or its dependsOn";
       return { target, message, isProgressing: false };
     }
-    const { blocker } =
-      (await this.#deps.dependencies.findWaitFor(awaited, desired, isSinglePass)) ?? {};
+    const edge = { kind: "dependsOn", to: awaited } as const;
+    const [wait] = await this.#deps.dependencies.readEdges([edge], desired);
+    const { blocker } = wait ?? {};
     const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
     const isRecovering = blocker?.reason === "Recovering";
     return blocker && { target, message: blocker.have, isProgressing, isRecovering };

@@ -33,7 +33,8 @@ export interface PassOptions {
 }
 
 /** What the steps of one pass share. */
-export interface PassRun extends Required<PassOptions> {
+export interface PassRun {
+  readonly isPreview: boolean;
   /** False for a preview, and for a stack without a term or a state. */
   readonly mayWrite: boolean;
   /** The configured stacks when the pass began. */

@@ -27,7 +27,7 @@ import { OtherAgent } from "../stacks/other-agent.ts";
 import { OtherStacks } from "../stacks/other-stacks.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import { SourceTracker } from "../target/tracker.ts";
 import { HealthChecks } from "./health-checks.ts";
 import { ManualSync } from "./manual-sync.ts";
@@ -115,9 +115,7 @@ export class Reconciler {
     });
     this.holds = this.source.holds;
     this.cache = new ClusterCache(setup, this.state, queue, this.watchdog);
-    this.otherStacks = new OtherStacks(setup, registry, async (other) =>
-      planReadOnly(other, ({ status }) => status),
-    );
+    this.otherStacks = new OtherStacks(setup, registry, planReadOnly);
     const { cache, errors, holds, otherStacks, requests, source, state } = this;
     const currentStatus = (): StatusTracker["current"] => this.#status.current;
     const disclosure = (this.disclosure = new StackDisclosure(this));
@@ -150,9 +148,9 @@ export class Reconciler {
     const { executor, hotfixes, planning, readers, rollouts } = this;
     this.recorder = new Recorder({ ...deps, executor, planning, readers, rollouts });
     this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
-    const { cleared } = this.#dependencies;
+    const parts = { dependencies: this.#dependencies, healthChecks: this.#healthChecks };
     this.#status = new StatusTracker(
-      { ...deps, cleared, healthChecks: this.#healthChecks, hotfixes, planning, readers, rollouts },
+      { ...deps, ...parts, hotfixes, planning, readers, rollouts },
       registry.children,
       overrides.summarizer,
     );
@@ -405,7 +403,7 @@ export class Reconciler {
     await this.#readState(isPreview);
     const mayWrite = !isPreview && state.isWritable;
     const haveWindowsClosed = holds.window.watchForClosing();
-    const run = { isPreview, isSinglePass, mayWrite, stacks, haveWindowsClosed };
+    const run = { isPreview, mayWrite, stacks, haveWindowsClosed };
 
     holds.beginPass(isPreview);
     const planned = await this.#activateAndPlan(mayWrite, isSinglePass || isPreview);
@@ -510,13 +508,13 @@ export class Reconciler {
   async #judge(
     planned: PlannedPass,
     execution: Execution,
-    { isPreview, isSinglePass, mayWrite }: PassRun,
+    { isPreview, mayWrite }: PassRun,
   ): Promise<Pick<PassResult, "drifts"> & { readonly applied: AppliedPass }> {
     const { plan, results } = execution;
     const found = { ...execution, created: await this.created.scan(planned.snapshot.desired) };
     const executionToReport = await this.#secretCollector.collect(found, planned);
-    this.#dependencies.cleared.update(planned.plan, planned.snapshot);
-    await this.#healthChecks.update(planned, isSinglePass || isPreview);
+    this.#dependencies.onPlanned(planned.plan, planned.snapshot);
+    await this.#healthChecks.update(planned);
     await this.hotfixes.update(plan, mayWrite, executionToReport.withheldEdits);
     const previous = this.status;
     const summary = this.#status.summarize(planned.snapshot, executionToReport, isPreview);
@@ -593,10 +591,10 @@ export class Reconciler {
  */
 export async function planReadOnly<Result>(
   setup: StackSetup,
-  read: (outcome: PassOutcome) => Result | Promise<Result>,
+  read: (outcome: PassOutcome, stack: Reconciler) => Result | Promise<Result>,
   overrides?: Overrides,
 ): Promise<Result> {
   await using stack = new Reconciler(setup, new StackRegistry(), overrides);
   await stack.source.fetch();
-  return await read(await stack.pass({ isPreview: true }));
+  return await read(await stack.pass({ isPreview: true }), stack);
 }

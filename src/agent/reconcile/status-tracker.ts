@@ -43,7 +43,7 @@ import { reuseIfEqual } from "../runtime/reuse.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { HealthChecks } from "./health-checks.ts";
 import { findLastOwnChange } from "./own-change.ts";
@@ -60,7 +60,7 @@ interface Deps {
   readonly created: { readonly warnings: StackStatus["lints"] };
   readonly holds: StackHolds;
   readonly state: Pick<InheritingStateStore, "current">;
-  readonly cleared: { readonly status: StackStatus["cleared"] };
+  readonly dependencies: { readonly cleared: StackStatus["cleared"] };
   readonly healthChecks: Pick<HealthChecks, "unmet">;
   readonly errors: Pick<StackErrors, "clear" | "list" | "listWarnings" | "set">;
   readonly queue: Pick<WorkQueue, "requestPass">;
@@ -381,7 +381,7 @@ export class StatusTracker {
       this.#own.lastOwnChange,
       this.#children.tree,
     );
-    const { status: cleared } = this.#deps.cleared;
+    const { cleared } = this.#deps.dependencies;
     const { rules, workingSet } = this.#deps.setup;
     return {
       ...(cleared && { cleared }),

@@ -1,9 +1,5 @@
-import { inputSourcesOf } from "../../core/config/input-sources.ts";
-import {
-  type DataObjectId,
-  dataOf,
-  isSameDataObject,
-} from "../../core/manifests/inputs/data-objects.ts";
+import { clusterSourcesOf } from "../../core/config/input-sources.ts";
+import { type DataObjectId, dataOf } from "../../core/manifests/inputs/data-objects.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { resourceVersionOf } from "../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
@@ -19,19 +15,6 @@ import {
   type SourceState,
   type SourceStates,
 } from "./resolved-inputs.ts";
-
-/** The ConfigMaps and Secrets to read from the cluster: those that no ancestor's Git determines. */
-export function clusterSourcesOf(config: InputSettings): readonly DataObjectId[] {
-  const dataObjects = (config.parent?.dataObjects ?? []).filter(
-    (each) =>
-      each.live === undefined &&
-      !config.resourceSet?.copyFrom.some((id) => isSameDataObject(each, id)),
-  );
-  return inputSourcesOf(config).filter(
-    (id, index, all) =>
-      ![...dataObjects, ...all.slice(0, index)].some((each) => isSameDataObject(each, id)),
-  );
-}
 
 /** `resolveFromStates`, which parses the texts of `helm.valuesFrom`. */
 export async function resolveAsync(

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import type { ToolName } from "../../core/catalogue/delivery/tool-names.ts";
 import { APPLIERS } from "../../core/catalogue/delivery/tracking.ts";
-import { type StackTree } from "../../core/children/tree.ts";
+import type { StackTree } from "../../core/children/tree.ts";
 import { findOtherAgentStatus } from "../../core/compat/tools/activity.ts";
 import { predecessorsOf } from "../../core/compat/tools/tools.ts";
 import { rootNameOf } from "../../core/config/agent-config.ts";
@@ -13,7 +13,7 @@ import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
 import type { OtherAgentStatus } from "../../core/state/status/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import { AgentActivity } from "./agent-activity.ts";
 import { LeftBehindObjects, type OtherStacksView } from "./left-behind.ts";
 
@@ -145,10 +145,7 @@ export class OtherAgent {
     const kinds = (this.#subscriptions ?? []).flatMap(({ activity }) => [...activity.kinds]);
     if (kinds.every(([, { state }]) => state === "stopped")) return undefined;
     const { config, stacks } = this.#setup;
-    const ancestors = (config.parent?.lineage ?? []).flatMap(
-      (name) => stacks.current.get(name) ?? [],
-    );
-    return findOtherAgentStatus([config, ...ancestors.toReversed()], new Map(kinds));
+    return findOtherAgentStatus(stacks.current.lineageOf(config).toReversed(), new Map(kinds));
   }
 }
 

@@ -3,7 +3,7 @@ import { hasTakenFilesOf } from "../../core/children/settings/renames.ts";
 import { findSuspensionInGit } from "../../core/children/suspension.ts";
 import { mayOverlap, mayReadStack, mayTakeFrom } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { descendsFrom, followSameRef, type StackSet } from "../../core/config/stack-set.ts";
+import { fetcherOf, followSameRef } from "../../core/config/stack-set.ts";
 import { AgentError, tolerate } from "../../core/model/base/errors.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
@@ -29,26 +29,18 @@ import type {
   PossibleScope,
   StackWithLoadProblem,
 } from "../../core/plan/stacks/possible-scope.ts";
-import type { Dependency } from "../../core/plan/stacks/rollout.ts";
-import { emptyStatus } from "../../core/report/status/empty-status.ts";
-import { parseRollouts } from "../../core/state/records/rollout-history.ts";
-import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
-import type { StackStatus } from "../../core/state/status/status-document.ts";
-import { assess } from "../../core/state/verdict/assessment.ts";
+import { findFaults } from "../../core/waits/record.ts";
 import { kindAndNamespaceOf } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { SlowRequests } from "../runtime/slow-requests.ts";
 import type { Checkout } from "../source/checkout.ts";
-import { readStoredStatus } from "../state/stored-status.ts";
-import { CallStacks } from "./call-stacks.ts";
-import { ForeignInstability } from "./foreign-instability.ts";
+import type { ActiveRevision } from "../target/tracker.ts";
+import { findRemovedLater } from "./later-removals.ts";
 import { findLoadFailure } from "./load-failures.ts";
+import { ObjectWaits } from "./object-waits.ts";
 import { readOtherData } from "./other-data.ts";
-import { findFaults, type RegisteredStack, type StackRegistry } from "./registry.ts";
-import { ReturnOrder } from "./return-order.ts";
+import { type PlanReadOnly, StackRecords } from "./records.ts";
+import type { RegisteredStack, StackRegistry } from "./registry.ts";
 import { type SourceView, StackReader } from "./stack-reader.ts";
-import { TargetStacks } from "./target-stacks.ts";
-import { findRemovedLater } from "./untouched-stack.ts";
 
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
@@ -61,33 +53,17 @@ const NOT_OBSERVED: LiveState = {
   pruneBlockersByOrphan: EMPTY_MAP,
 };
 
-/** How long another stack's tip is cached, unless either stack moves to another commit. */
-const TIP_TTL_MS = 60_000;
-
-interface CachedTip {
-  readonly tip: string;
-  readonly key: string;
-  readonly untilMs: number;
-}
-
-type PlanReadOnly = (setup: StackSetup) => Promise<StackStatus>;
-
 /**
- * One stack's view of the other stacks in the configuration: their manifests, live objects,
- * secrets, status and tip. A stack that runs in this process is read from the registry, and any
- * other from Git and its state ConfigMap.
+ * One stack's view of the other stacks in the configuration: their records, manifests, live objects and secrets.
+ * The manifests of a stack that does not run in this process are rendered from its Git, because nothing that it has
+ * stored shows an object that is about to move there.
  */
 export class OtherStacks {
-  readonly #targets: TargetStacks;
-  readonly #calls: CallStacks;
+  readonly records: StackRecords;
+  readonly #objectWaits: ObjectWaits;
   readonly #setup: StackSetup;
   readonly #registry: StackRegistry;
-  readonly #planReadOnly: PlanReadOnly;
   readonly #reader: StackReader;
-  readonly #instability: ForeignInstability;
-  readonly #returnOrder: ReturnOrder;
-  /** The tips of awaited stacks, cached because those stacks are checked every few seconds. */
-  readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** See `LoadProblem.isRemovedLater`. Each commit of a broken stack gives it a new scope. */
   readonly #removedLater = new WeakMap<PossibleScope, ReadonlyMap<ObjectKey, boolean>>();
   /** Whether the other stacks' secrets have been read since the last `invalidate`. */
@@ -97,23 +73,15 @@ export class OtherStacks {
   constructor(setup: StackSetup, registry: StackRegistry, planReadOnly: PlanReadOnly) {
     this.#setup = setup;
     this.#registry = registry;
-    this.#planReadOnly = planReadOnly;
     this.#reader = new StackReader(setup, registry);
-    this.#instability = new ForeignInstability(setup, registry);
-    this.#returnOrder = new ReturnOrder(setup, registry, this.#reader);
-    this.#targets = new TargetStacks({ setup, registry, reader: this.#reader, otherStacks: this });
-    this.#calls = new CallStacks({ setup, registry }, this.#targets);
+    const deps = { setup, registry, reader: this.#reader };
+    this.records = new StackRecords({ ...deps, planReadOnly });
+    this.#objectWaits = new ObjectWaits({ ...deps, records: this.records });
     this.#isPreview = setup.isUnmerged === true;
   }
 
-  beginPass(revision: Checkout, isSinglePass: boolean): void {
-    this.#targets.beginPass(revision, isSinglePass);
-    this.#calls.beginPass(revision, isSinglePass);
-  }
-
-  /** Answers a `target-stack` query. */
-  async readTarget(name: string, requests: SlowRequests): Promise<void> {
-    await this.#calls.read(name, requests);
+  beginPass(active: ActiveRevision, isSinglePass: boolean): void {
+    if (this.records.beginPass(active, isSinglePass)) this.#objectWaits.onNewRevision();
   }
 
   /** Makes the gates consult the stacks that do not run in this process too, whatever that costs. */
@@ -139,12 +107,12 @@ export class OtherStacks {
       ...described,
       foreign: {
         find: (key) => this.#findObject(key),
-        findInstability: (key, owner) => this.#instability.find(key, owner),
+        findInstability: (key, owner) => this.#objectWaits.findInstability(key, owner),
         findPendingChange: (...request) =>
-          asksTargets ? this.#targets.find(...request) : undefined,
-        calls: asksTargets ? this.#calls.describe() : undefined,
+          asksTargets ? this.#objectWaits.findGateWait(...request) : undefined,
+        calls: asksTargets ? this.#objectWaits.describeCalls() : undefined,
         findReturnWaits: (keys) =>
-          this.#isPreview ? undefined : this.#returnOrder.findWaits(keys),
+          this.#isPreview ? undefined : this.#objectWaits.findRevertWaits(keys),
         needsCheck: this.#isPreview,
       },
     };
@@ -186,18 +154,18 @@ export class OtherStacks {
     const { stack, edges } = definition;
     // A stack that is behind its tip may be about to get another version.
     const { isAtTip, tipCheckout } = this.#reader.cachedViewOf(stack.config);
-    const local = this.#reader.localOf(stack.config);
-    const { rollback, window } = local?.source.target.status ?? {};
+    const record = this.#reader.localOf(stack.config) && this.#registry.recordOf(stack.config.name);
+    const { rollback, window } = record?.pin ?? {};
     const hold = rollback === undefined ? window && "window" : "rollback";
     const isFinal = hold !== undefined || (isAtTip && tipCheckout === undefined);
     return {
       stack: stack.config.name,
       sharesCommit:
-        commitOwnerOf(stack.config, stacks.current) === commitOwnerOf(config, stacks.current),
+        fetcherOf(stack.config, stacks.current).name === fetcherOf(config, stacks.current).name,
       edges,
       version: isFinal && followsGit(definition) ? publicVersionOf(definition) : undefined,
       hold,
-      fault: isFinal ? findFaults(local).get(key) : undefined,
+      fault: isFinal && record ? findFaults(record).get(key) : undefined,
     };
   }
 
@@ -301,76 +269,8 @@ export class OtherStacks {
     await this.#reader.closeOutdated();
   }
 
-  /**
-   * Returns the status that the stack's leader reports. Without a leader the stored status may be
-   * stale, so the stack is planned instead. `hasAgent` is false if nothing will apply its pending
-   * changes. `records` are those of a stack that another process judges.
-   * @throws {AgentError}
-   */
-  async readStatus(
-    stack: StackConfig,
-  ): Promise<
-    Pick<Dependency, "status" | "hasAgent"> & { readonly records?: readonly RolloutRecord[] }
-  > {
-    // Ignore the stored status of a stack that is starting, restarting or stopping, because it was computed
-    // with the previous settings.
-    if (this.#registry.isInTransition(stack.name)) {
-      return { status: emptyStatus(stack.name), hasAgent: true };
-    }
-    const localStack = this.#registry.get(stack.name);
-    if (localStack !== undefined) {
-      const isAncestor = descendsFrom(this.#setup.config, stack.name);
-      const status = isAncestor ? localStack.ownStatus : localStack.status;
-      return { status, hasAgent: !localStack.requests.hasLoopStopped };
-    }
-    const stored = await readStoredStatus(this.#setup, stack.name);
-    if (stored.status.watch?.state === "watched") {
-      const status = stored.isInherited ? await this.plan(stack) : stored.status;
-      return { status, hasAgent: true, records: parseRollouts(stored.rollouts) };
-    }
-    const status = await this.plan(stack);
-    const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
-    return {
-      status,
-      hasAgent: !(needsWrites || assess(status).isQuiescent),
-    };
-  }
-
-  /** Compares the stack's tip with the cluster, and writes nothing. */
-  async plan(stack: StackConfig): Promise<StackStatus> {
-    const { name } = stack;
-    const status = await this.#registry
-      .sharePlan(name, async () => this.#planReadOnly(this.#setup.readOnlySetupOf(stack)))
-      .catch(this.#registry.blame(name));
-    return status ?? emptyStatus(name);
-  }
-
-  /**
-   * Reads a stack's tip from Git, because one commit may change both stacks before the other's
-   * leader has fetched it.
-   * @param key The tip is read again when this changes.
-   */
-  async findTip(stack: StackConfig, key: string): Promise<string> {
-    const nowMs = this.#setup.ports.clock.now();
-    const cached = this.#tips.get(stack);
-    if (cached?.key === key && nowMs < cached.untilMs) return cached.tip;
-    const tip = await this.#registry.children.findTip(stack, this.#reader.sourceOf(stack));
-    this.#tips.set(stack, { tip, key, untilMs: nowMs + TIP_TTL_MS });
-    const localSource = this.#registry.get(stack.name)?.source;
-    if (localSource?.tip !== tip) localSource?.fetchTrigger.fire();
-    return tip;
-  }
-
-  /** A key that changes when one of these stacks starts or finishes a rollout in this process. */
-  progressKey(stacks: readonly StackConfig[]): string {
-    return stacks
-      .map(({ name }) => this.#registry.get(name)?.status)
-      .map((status) => `${status?.tip} ${status?.revision} ${status?.rollout} ${status?.inSync}`)
-      .join();
-  }
-
   async close(): Promise<void> {
-    this.#instability.stop();
+    this.#objectWaits.stop();
     await this.#reader.close();
   }
 
@@ -428,7 +328,7 @@ export class OtherStacks {
     if (scope === undefined || own === undefined || keys.length === 0) return;
     // During an outage, it is unknown whether the stack has changed.
     if (this.#reader.localOf(stack)?.errors.get("source")?.code === "unreachable") return;
-    const deps = { own, reader: this.#reader, walker: this.#registry.commitWalker };
+    const deps = { own, reader: this.#reader, registry: this.#registry };
     const found = await findRemovedLater(keys, { stack, scope, input }, deps).catch(
       tolerate(AgentError),
     );
@@ -501,12 +401,6 @@ export class OtherStacks {
         : EMPTY_MAP,
     };
   }
-}
-
-/** The stack that fetches this one's commits: itself, or an ancestor. */
-function commitOwnerOf({ name, parent }: StackConfig, stacks: StackSet): string {
-  const parentConfig = parent?.sharesCommit === true ? stacks.get(parent.name) : undefined;
-  return parentConfig === undefined ? name : commitOwnerOf(parentConfig, stacks);
 }
 
 function describeKeys(

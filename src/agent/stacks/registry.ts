@@ -5,13 +5,11 @@ import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { AgentError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
-import type { ForeignObject, OtherStack } from "../../core/plan/model/snapshot.ts";
-import { findUnproven } from "../../core/release/judgement/workloads.ts";
-import { LOST_READINESS } from "../../core/rollout/crashes/outage.ts";
-import { failed, type Verdict } from "../../core/rollout/verdict.ts";
-import type { StackStatus } from "../../core/state/status/status-document.ts";
-import { type AwaitedDependent, withoutReady } from "../../core/state/status/status-predicates.ts";
+import type { OtherStack } from "../../core/plan/model/snapshot.ts";
+import { listAwaitedDependents } from "../../core/state/status/status-predicates.ts";
 import { assess } from "../../core/state/verdict/assessment.ts";
+import { hasTipFailed } from "../../core/target/target.ts";
+import { findFaults, findInstabilities, type StackRecord } from "../../core/waits/record.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import { CheckLimiter } from "../analysis/check-limiter.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
@@ -29,14 +27,13 @@ import type { AgentActivity } from "./agent-activity.ts";
 import { openChangeFamily } from "./change-family.ts";
 import { ObjectIndex } from "./object-index.ts";
 import { PossibleScopeReader } from "./possible-scope-reader.ts";
+import { publishRecord } from "./published-record.ts";
 import { SecretCollector } from "./secrets.ts";
 import { WorkingSets } from "./working-sets.ts";
 
 /** What the stacks of one process see of each other. */
 export interface RegisteredStack extends RunningStack {
   readonly setup: StackSetup;
-  readonly source: RunningStack["source"] &
-    Pick<SourceTracker, "problems" | "inputs" | "loader" | "chart" | "desired" | "privateValues">;
   readonly cache: RunningStack["cache"] &
     Pick<ClusterCache, "crossStackReferrerKeys" | "version" | "watches">;
   readonly disclosure: StackDisclosure;
@@ -45,39 +42,6 @@ export interface RegisteredStack extends RunningStack {
     readonly pullRequests: { readonly exchange: { onPassEnded(): void } };
   };
   readonly hasFinished: boolean;
-}
-
-/** The objects that the last pass found rejected or stalled, if it was over the active revision. */
-export function findFaults(
-  stack: RegisteredStack | undefined,
-): ReadonlyMap<string, ForeignObject["fault"]> {
-  const status = stack?.ownStatus;
-  if (status === undefined || status.revision !== stack?.source.desired?.revision) return new Map();
-  const stalled = withoutReady(status.objects).filter(({ phase }) => phase === "Stalled");
-  return new Map<string, ForeignObject["fault"]>([
-    ...stalled.map(({ id }) => [id, "stalled"] as const),
-    ...status.refusals.map(({ id }) => [id, "rejected"] as const),
-  ]);
-}
-
-/** The objects that do not count as rolled out even while they look ready. */
-export function findInstabilities(
-  stack: RegisteredStack | undefined,
-): ReadonlyMap<string, Verdict> {
-  if (stack === undefined) return new Map();
-  const loops = withoutReady(stack.ownStatus.objects).filter(
-    ({ cause, crashes }) => crashes?.isLoop === true || cause?.reason === LOST_READINESS,
-  );
-  return new Map([
-    ...findUnproven(stack.rollouts.records[0]),
-    ...loops.map(
-      ({ crashes, id }) =>
-        [
-          id,
-          failed(`its pods keep ${crashes?.isLoop ? "crashing" : "failing their readiness probe"}`),
-        ] as const,
-    ),
-  ]);
 }
 
 /** What a stack's last pass waited for. */
@@ -116,16 +80,15 @@ export class StackRegistry {
       const stack = this.#stacks.get(name);
       const { desired, target } = stack?.source ?? {};
       const holds = Object.keys(target?.status ?? {}).join();
-      const faults = JSON.stringify([...findFaults(stack), ...findInstabilities(stack)]);
-      const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds, faults];
+      const record = stack && publishRecord(stack, undefined);
+      const findings = record && JSON.stringify(listFindings(record));
+      const versions = [desired, target?.kind, target?.state, target?.tip.commit, holds, findings];
       return desired && { graph: desired.graph, versions };
     },
     (name) => this.#stacks.get(name)?.queue.requestPass(),
   );
   /** Each is called with the name of a stack whose pass has ended. */
   readonly passListeners = new Set<(name: string) => void>();
-  /** By stack: the objects of other stacks that its automatic rollback waits for. */
-  readonly awaitedDependents = new Map<string, readonly AwaitedDependent[]>();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),
@@ -141,7 +104,7 @@ export class StackRegistry {
   /** By waiter, then by awaited stack: the progress that last requeued the waiter. */
   readonly #notifiedProgress = new Map<string, Map<string, string>>();
   readonly #notifiedHandovers = new WeakMap<RegisteredStack, string>();
-  readonly #runningPlans = new Map<string, Promise<StackStatus>>();
+  readonly #runningPlans = new Map<string, Promise<StackRecord>>();
   readonly #stopped = new WeakSet<StackConfig>();
   readonly #inTransition = new Set<string>();
 
@@ -151,6 +114,21 @@ export class StackRegistry {
    */
   get(name: string): RegisteredStack | undefined {
     return this.#inTransition.has(name) ? undefined : this.#stacks.get(name);
+  }
+
+  /** What a stack of this process publishes now. */
+  recordOf(name: string): StackRecord | undefined {
+    const stack = this.get(name);
+    return stack && publishRecord(stack, this.#waits.get(name));
+  }
+
+  /** Whether `objects` has yet to find those of a running stack. A first pass may end without a revision. */
+  isLoading(name: string): boolean {
+    const { source } = this.get(name) ?? {};
+    if (source === undefined) return false;
+    if (!this.#waits.has(name)) return true;
+    if (source.desired !== undefined) return !this.objects.has(name);
+    return source.target.kind !== "pinned" && !hasTipFailed(source.target.tip);
   }
 
   /** Whether this process is starting, restarting or stopping the stack. Nothing is known about it meanwhile. */
@@ -253,7 +231,7 @@ export class StackRegistry {
    * Runs `plan`, unless a plan of that stack is already running, in which case its result is
    * shared.
    */
-  async sharePlan(name: string, plan: () => Promise<StackStatus>): Promise<StackStatus> {
+  async sharePlan(name: string, plan: () => Promise<StackRecord>): Promise<StackRecord> {
     const runningPlan =
       this.#runningPlans.get(name) ?? plan().finally(() => this.#runningPlans.delete(name));
     this.#runningPlans.set(name, runningPlan);
@@ -344,6 +322,15 @@ export class StackRegistry {
       () => this.#waits.has(name) || stack !== this.get(name) || stack.cache.rollouts !== undefined,
     );
   }
+}
+
+/** What a stack has found out about single objects, which other stacks look up. */
+function listFindings(record: StackRecord): readonly unknown[] {
+  return [
+    ...findFaults(record),
+    ...findInstabilities(record),
+    ...listAwaitedDependents(record.ownStatus),
+  ];
 }
 
 /**

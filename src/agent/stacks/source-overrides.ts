@@ -3,7 +3,7 @@ import { mergeRepeatedWarnings } from "../../core/manifests/repeated-warnings.ts
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import type { StackWait } from "../../core/plan/model/snapshot.ts";
 import { applyOverrides } from "../../core/plan/stacks/overrides.ts";
-import { createStackWait } from "../../core/plan/stacks/rollout.ts";
+import { createStackWait } from "../../core/plan/stacks/stack-wait.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
 import { wordsOf } from "../../core/rollout/messages/message.ts";
 import type { StackSetup } from "../runtime/setup.ts";

@@ -1,4 +1,5 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
+import { clusterSourcesOf } from "../../core/config/input-sources.ts";
 import {
   findVersionToKeep,
   hasFloatingVersion,
@@ -17,7 +18,7 @@ import { parseLogins } from "../../core/state/records/stored-logins.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { CheckOutResult, Checkout } from "../source/checkout.ts";
-import { clusterSourcesOf, InputSources } from "../source/input-sources.ts";
+import { InputSources } from "../source/input-sources.ts";
 import { StackInputs } from "../source/inputs.ts";
 import { ReleaseRenderer } from "../source/release-renderer.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";

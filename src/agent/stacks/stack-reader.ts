@@ -4,7 +4,7 @@ import { declaresChildren } from "../../core/children/settings/names.ts";
 import { type Children } from "../../core/children/tree.ts";
 import { mayOverlap } from "../../core/config/access/policy.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { descendsFrom, followSameRef } from "../../core/config/stack-set.ts";
+import { descendsFrom } from "../../core/config/stack-set.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
 import type { LoadFault } from "../../core/rollout/messages/prune.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
@@ -199,39 +199,12 @@ export class StackReader {
   async readAncestors(): Promise<readonly Checkout[]> {
     const { config, stacks } = this.#setup;
     const checkouts: Checkout[] = [];
-    for (const name of config.parent?.lineage ?? []) {
-      const ancestor = stacks.current.get(name);
-      if (ancestor === undefined) continue;
+    for (const ancestor of stacks.current.lineageOf(config).slice(0, -1)) {
       await this.#refresh(ancestor);
       const { checkout, isAtTip: isCurrent } = this.cachedViewOf(ancestor);
       if (checkout !== undefined && isCurrent) checkouts.push(checkout);
     }
     return checkouts;
-  }
-
-  /**
-   * Renders an earlier commit of a stack, as it was declared there. `undefined` if it is invalid, cannot be
-   * read, or had another source or namespace.
-   */
-  async checkOut(stack: StackConfig, commit: string): Promise<Checkout | undefined> {
-    const render = async (declared: StackConfig | undefined, current: StackConfig) => {
-      const isInPlace =
-        declared?.namespace === current.namespace &&
-        isDeepStrictEqual(declared.source, current.source);
-      if (!isInPlace || declared.parent?.invalid !== undefined) return undefined;
-      const earlier = new StackCheckout(this.#setup, declared, this.#registry.secrets);
-      await earlier.refresh(() => this.sourceOf(current), commit);
-      return earlier.checkout?.desired.revision === commit ? earlier.checkout : undefined;
-    };
-    const ancestors = this.lineOf(stack).slice(1);
-    const tree = await resolveTree(this.#walk, async (declared) => {
-      const current = ancestors.find(({ name }) => name === declared.name);
-      if (current === undefined) return undefined;
-      const earlier = followSameRef(current, stack) ? await render(declared, current) : undefined;
-      // The children of an invalid parent keep their declarations.
-      return (earlier ?? this.cachedViewOf(current).checkout)?.declarations;
-    });
-    return render(stack.parent === undefined ? stack : tree.byName.get(stack.name), stack);
   }
 
   /** A stack, and its ancestors from the parent up. */

@@ -1,12 +1,13 @@
 import { checkOutAsInstallAndUpgrade } from "../../agent/operations/install/charts.ts";
 import { ScopedCluster } from "../../agent/runtime/access/scoped-cluster.ts";
 import type { CheckOutResult } from "../../agent/source/checkout.ts";
-import { clusterSourcesOf, InputSources } from "../../agent/source/input-sources.ts";
+import { InputSources } from "../../agent/source/input-sources.ts";
 import { openSourceCache } from "../../agent/source/render/source-cache.ts";
 import { type RenderableStack, StackRenderer } from "../../agent/source/stack-renderer.ts";
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { AccessPolicy } from "../../core/config/access/policy.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
+import { clusterSourcesOf } from "../../core/config/input-sources.ts";
 import { isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { PUBLISHED_CHART_FOLDER } from "../../core/manifests/render/published-chart.ts";

@@ -27,6 +27,11 @@ export class StackSet {
     return this.#stacksByParent().get(name) ?? [];
   }
 
+  /** A stack's ancestors from the top down, and then the stack. */
+  lineageOf(stack: StackConfig): readonly StackConfig[] {
+    return [...(stack.parent?.lineage ?? []).flatMap((name) => this.get(name) ?? []), stack];
+  }
+
   /** The stacks and everything that they depend on, directly or not. */
   withDependencies(stacks: readonly StackConfig[]): readonly StackConfig[] {
     const found = findReachable(stacks, ({ dependsOn = [] }) => {
@@ -60,6 +65,15 @@ export class StackSet {
  */
 export function descendsFrom(stack: StackConfig, ancestorName: string): boolean {
   return stack.parent?.lineage.includes(ancestorName) === true;
+}
+
+/** The stack or ancestor that fetches a stack's commits. A user confirms the family's prunes there. */
+export function fetcherOf(
+  config: StackConfig,
+  stacks: Pick<ReadonlyMap<string, StackConfig>, "get">,
+): StackConfig {
+  const ancestors = (config.parent?.lineage ?? []).flatMap((name) => stacks.get(name) ?? []);
+  return [...ancestors, config].findLast(({ parent }) => parent?.sharesCommit !== true) ?? config;
 }
 
 /**

@@ -78,7 +78,6 @@ export function planWithQueryResults(
 }
 
 function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {
-  if (query.type === "target-stack") return snapshot;
   if ("key" in query) return resolveKeyedQuery(snapshot, query, queryResults);
   const key = objectKey(query.ref.id);
   switch (query.type) {

@@ -34,6 +34,7 @@ const SUBJECTS = [
   "report",
   "edits",
   "release",
+  "waits",
   "notifications",
   "switch",
 ];

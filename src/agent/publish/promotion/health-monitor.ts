@@ -33,7 +33,7 @@ const READ_INTERVAL_MS = 5_000;
 
 export interface MonitorDeps extends Pick<PublisherContext, "queue" | "setup"> {
   readonly registry: Pick<StackRegistry, "children" | "get" | "isInTransition" | "passListeners">;
-  readonly otherStacks: Pick<OtherStacks, "readStatus">;
+  readonly otherStacks: Pick<OtherStacks, "records">;
 }
 
 /** Each parent comes before its children. */
@@ -227,7 +227,8 @@ export class HealthMonitor {
     const read = await Promise.all(
       others.map(async (stack): Promise<ReadStack> => {
         try {
-          return await otherStacks.readStatus(stack);
+          const { rollouts, status } = await otherStacks.records.read(stack);
+          return { status, records: rollouts };
         } catch (error) {
           if (!(error instanceof AgentError)) throw error;
           this.#deps.setup.ports.log.debug(error.message, { stack: stack.name });

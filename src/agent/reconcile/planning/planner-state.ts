@@ -41,7 +41,7 @@ import type { StackDependencies } from "../../stacks/dependencies.ts";
 import type { OtherAgent } from "../../stacks/other-agent.ts";
 import type { OtherStacks } from "../../stacks/other-stacks.ts";
 import type { InheritingStateStore } from "../../state/inheriting-store.ts";
-import { StackHolds } from "../../target/holds/list.ts";
+import type { StackHolds } from "../../target/holds/list.ts";
 import type { ActiveRevision, SourceTracker } from "../../target/tracker.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
@@ -209,7 +209,7 @@ export class PlannerState {
    * @throws {ClusterError}
    */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
-    const { cache, otherStacks, requests } = this.#deps;
+    const { cache, dependencies, otherStacks } = this.#deps;
     otherStacks.beginPass(active, options.isSinglePass);
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     this.#deps.announcer.beginPass();
@@ -226,12 +226,8 @@ export class PlannerState {
           ),
         ]);
         this.#addResults(queryResults, slowKeys);
-        if (plan.queries.some(({ type }) => type === "stacks")) {
-          snapshot = {
-            ...snapshot,
-            stackWaits: await this.#deps.dependencies.read(snapshot.desired, options.isSinglePass),
-          };
-        }
+        const asksStacks = plan.queries.some(({ type }) => type === "stacks");
+        if (asksStacks) snapshot = { ...snapshot, stackWaits: await dependencies.read(snapshot) };
         if (plan.queries.some(({ type }) => type === "other-data")) {
           snapshot = { ...snapshot, otherData: await otherStacks.readData() };
         }
@@ -242,9 +238,7 @@ export class PlannerState {
         if (external.size > 0) {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
         }
-        const targets = ofType(plan.queries, "target-stack");
-        await Promise.all(targets.map(async ({ key }) => otherStacks.readTarget(key, requests)));
-        if (targets.length > 0 || queryResults.some(({ type }) => type === "other-stacks")) {
+        if (asksStacks || queryResults.some(({ type }) => type === "other-stacks")) {
           snapshot = { ...snapshot, ...otherStacks.describeForPlan(cache.orphans) };
         }
         ({ plan, snapshot } = await this.#planAndAnnounce(snapshot, options));

@@ -1,5 +1,5 @@
 import type { StackWait } from "../../../core/plan/model/snapshot.ts";
-import { createStackWait } from "../../../core/plan/stacks/rollout.ts";
+import { createStackWait } from "../../../core/plan/stacks/stack-wait.ts";
 import type { StackHold } from "../../../core/target/holds.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { HoldContext, ProjectWait } from "./context.ts";

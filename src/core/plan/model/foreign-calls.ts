@@ -11,15 +11,12 @@ export interface ForeignCalls {
   readonly findCallers: (service: ObjectKey) => readonly ObjectKey[];
   /** A stack that has not read its objects yet. `unread` needs an `other-stacks` query. */
   readonly findStarting: () => { readonly stack: string } | "unread" | undefined;
-  readonly findChange: (key: ObjectKey, waiter: ObjectKey) => ForeignPodChange | undefined;
+  /** `unread` needs a `stacks` query. */
+  readonly findChange: (key: ObjectKey, waiter: ObjectKey) => ForeignWait | "unread" | undefined;
 }
 
-export type ForeignWait = Pick<Blocker, "reason" | "have">;
-
-/** An unfinished change of a workload's pods in another stack. */
-export type ForeignPodChange =
-  /** It needs a `target-stack` query. */
-  | { readonly kind: "unread"; readonly stack: string }
-  /** Its stack has yet to show whether it has one. */
-  | { readonly kind: "unknown"; readonly wait: ForeignWait }
-  | { readonly kind: "known"; readonly change: PodChange; readonly wait: ForeignWait };
+/** Why something must wait for another stack. */
+export interface ForeignWait extends Pick<Blocker, "reason" | "have"> {
+  /** For a call: the unfinished change of the pods at its other end. Absent while that is unknown. */
+  readonly change?: PodChange;
+}

@@ -39,10 +39,8 @@ export type Query =
   | { readonly type: "other-stacks"; readonly ref: ObjectRef }
   /** Where the objects of the other stacks have had their data. */
   | { readonly type: "other-data"; readonly ref: ObjectRef }
-  /** Whether the stacks of `dependsOn` have rolled out. */
+  /** The records of the stacks that the object may have to wait for. */
   | { readonly type: "stacks"; readonly ref: ObjectRef }
-  /** What the stack `key`, which has a target of the object, still has to roll out. */
-  | { readonly type: "target-stack"; readonly ref: ObjectRef; readonly key: string }
   /** Fresh cluster-wide LISTs of the objects that may depend on `ref` through a `lockstep` gate. */
   | { readonly type: "dependents"; readonly ref: ObjectRef }
   /** A fresh GET of the object, and a fresh LIST of its pods. */

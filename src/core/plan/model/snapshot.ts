@@ -147,7 +147,7 @@ export interface ForeignObjects {
   readonly find: (key: ObjectKey) => ForeignObject | undefined;
   /** Why the stack `owner` does not count its object as rolled out, even while it looks ready. */
   readonly findInstability?: (key: ObjectKey, owner: string) => Verdict | undefined;
-  /** Why `dependent` must wait for what the stack `owner` has in Git for its object. `unread` needs a `target-stack` query. */
+  /** Why `dependent` must wait for what the stack `owner` has in Git for its object. `unread` needs a `stacks` query. */
   readonly findPendingChange?: (
     key: ObjectKey,
     owner: string,

@@ -154,7 +154,9 @@ describe("a folder that shares the stack of a chart keeps its place among the so
 test("a preview reads the later source from Git", async () => {
   const agent = await runArgoParent({ ...FILES, ...OVERRIDE });
   await agent.clock.advance(10_000);
-  const status = await agent.registry.get("prod").otherStacks.plan(agent.configOf("web"));
+  const { status } = await agent.registry
+    .get("prod")
+    .otherStacks.records.compute(agent.configOf("web"));
   expect(status).toMatchObject({ inSync: true, objects: [{}] });
 });
 

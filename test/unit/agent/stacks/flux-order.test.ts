@@ -124,3 +124,20 @@ test("a release that arrives during a restart passes an earlier failure", async 
   await agent.wait();
   expect(agent.isReleased()).toBe(true);
 });
+
+test.each([
+  ["after a failure passes it", [CRASH], {}, true],
+  ["with a failure waits for it", [], CRASH, false],
+])("a variable in Git that changes %s", async (_, earlier, companion, passes) => {
+  const agent = await run();
+  const reads = { postBuild: { substituteFrom: [{ kind: "ConfigMap", name: "vars" }] } };
+  await agent.deploy({
+    "apps/vars.yaml": configMapText("vars", "1"),
+    "apps/web.yaml": yamlOf(kustomization("web", reads, { namespace: "shop" })),
+    "web/a.yaml": configMapText("web", "${x}"),
+  });
+  expect(textAt(agent.find("shop/web"), "data", "x")).toBe("1");
+  for (const each of earlier) await agent.deploy(each);
+  await agent.deploy({ ...companion, "apps/vars.yaml": configMapText("vars", "2") });
+  expect(agent.isReleased()).toBe(passes);
+});

@@ -18,10 +18,10 @@ import {
 import { findFormerNeighbours, findNeighbours } from "../../context/neighbours.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
-import type { ForeignPodChange } from "../../model/foreign-calls.ts";
+import type { ForeignWait } from "../../model/foreign-calls.ts";
 import type { ObjectPlan } from "../../model/plan.ts";
 import { phaseOfRollout } from "../../result/phase.ts";
-import { createStackWait } from "../../stacks/rollout.ts";
+import { createStackWait } from "../../stacks/stack-wait.ts";
 import { holdWith, needs, PASS } from "../rule.ts";
 import type { ApplyCheck, GateSubject, ObjectSubject } from "./subject.ts";
 import { POLL_MS } from "./target-stacks.ts";
@@ -69,7 +69,8 @@ interface End {
   readonly isCaller: boolean;
 }
 
-type Progress = ForeignPodChange | { readonly kind: "own"; readonly change: PodChange };
+/** The change of an end. One in another stack has a `reason`. */
+type Progress = ForeignWait | "unread" | { readonly change: PodChange };
 
 /** An end whose change goes first, or may. */
 interface Awaited extends End {
@@ -103,9 +104,8 @@ function findAwaited(subject: CallSubject): readonly Awaited[] {
     return (isChanged ? ends : []).flatMap((end) => {
       const progress = findProgress(objectKey(end.id), end.isCaller, subject);
       const waits = end.isCaller ? waitsForCaller : waitsForCallee;
-      return progress && (!("change" in progress) || waits(own, progress.change))
-        ? { ...end, progress }
-        : [];
+      const change = progress === "unread" ? undefined : progress?.change;
+      return progress && (!change || waits(own, change)) ? { ...end, progress } : [];
     });
   });
   return uniqueBy(awaited, ({ id }) => objectKey(id));
@@ -121,16 +121,15 @@ function findProgress(
   // A caller's change that has just ended in the cache still needs its fresh read.
   const change =
     findPodChange(key, context) ?? (isCaller ? asApplied(other.history.podChange) : undefined);
-  return change && { kind: "own", change };
+  return change && { change };
 }
 
 function checkEnd({ progress, ...end }: Awaited, { context, item }: CallSubject): ApplyCheck {
-  if (progress.kind === "unread") {
-    return needs([{ type: "target-stack", ref: item.ref, key: progress.stack }]);
-  }
-  if (progress.kind !== "own") {
-    const isBack = end.isCaller && progress.kind === "known";
-    const wait = { ...blockerOf(end), ...progress.wait };
+  if (progress === "unread") return needs([{ type: "stacks", ref: item.ref }]);
+  if ("reason" in progress) {
+    const { change, have, reason } = progress;
+    const isBack = end.isCaller && change !== undefined;
+    const wait = { ...blockerOf(end), reason, have };
     return holdWith({ blockers: [isBack ? { ...wait, reason: "DependentFirst" } : wait] }, "event");
   }
   const blockers = (end.isCaller ? awaitCaller : awaitCallee)(end, progress.change, context);

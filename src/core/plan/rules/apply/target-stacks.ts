@@ -48,9 +48,8 @@ export function checkTargetStacks(subject: GateSubject): ApplyCheck {
     if (isDowngrade || owner === undefined) return [];
     return { target, owner, answer: snapshot.foreign?.findPendingChange?.(key, owner, item.key) };
   });
-  const unread = answers.filter(({ answer }) => answer === "unread");
-  if (unread.length > 0) {
-    return needs(unread.map(({ owner }) => ({ type: "target-stack", ref: item.ref, key: owner })));
+  if (answers.some(({ answer }) => answer === "unread")) {
+    return needs([{ type: "stacks", ref: item.ref }]);
   }
   const blockers = answers
     .flatMap(({ target, answer }) =>

@@ -2,12 +2,13 @@ import { expect, test } from "vitest";
 import { progressLines } from "../../../../../src/cli/progress/lines.ts";
 import { renderStatus } from "../../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../../src/cli/terminal/palette.ts";
-import { checkDependency } from "../../../../../src/core/plan/stacks/rollout.ts";
 import { describeStack } from "../../../../../src/core/report/messages/overview.ts";
 import type { CheckStatus } from "../../../../../src/core/state/status/judgement.ts";
 import type { Phase } from "../../../../../src/core/state/status/status-document.ts";
+import { recordOfStatus } from "../../../../../src/core/waits/record.ts";
+import { checkRollout } from "../../../../../src/core/waits/rollout.ts";
+import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
-import { graphOf } from "../../../../support/plan/graph-builders.ts";
 import { pageOf, pageStack } from "../../../../support/web/page-builder.ts";
 import { pageLines, renderStackPage, withClass } from "../../../../support/web/page-text.ts";
 
@@ -84,6 +85,8 @@ test.each([
 ])("a dependent stack that may see its dependency (%s) says: %s", (isVisible, have) => {
   const own = statusWith({ state: "unknown", holds: true }, "ApplyingChanges");
   const status = { ...own, rollout: "incomplete" } as const;
-  const dependency = { status, tip: status.tip, hasAgent: true, isVisible };
-  expect(checkDependency(dependency, graphOf([]))?.blocker.have).toBe(have);
+  const { config } = openFakeStack().reconciler.setup;
+  const tenant = { ...config, name: "tenant", serviceAccount: { namespace: "a", name: "a" } };
+  const view = { own: recordOfStatus(isVisible ? config : tenant, "here") };
+  expect(checkRollout(recordOfStatus(config, "elsewhere", status), view)?.have).toBe(have);
 });

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
-import type { StackConfig } from "../../../../../src/core/config/agent-config.ts";
-import { isReadyForFlux } from "../../../../../src/core/plan/stacks/flux-readiness.ts";
-import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
-import type { RolloutRecord } from "../../../../../src/core/state/status/rollout-record.ts";
-import { openFakeStack } from "../../../../support/agent/fake-stack.ts";
+import type { StackConfig } from "../../../../src/core/config/agent-config.ts";
+import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
+import type { RolloutRecord } from "../../../../src/core/state/status/rollout-record.ts";
+import { isReady } from "../../../../src/core/waits/readiness.ts";
+import { recordOfStatus } from "../../../../src/core/waits/record.ts";
+import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 const { config } = openFakeStack().reconciler.setup;
 const id = { group: "helm.toolkit.fluxcd.io", kind: "HelmRelease", namespace: "a", name: "db" };
@@ -38,13 +39,10 @@ test.each<[string, boolean, RolloutRecord, Partial<StackConfig["gates"]>]>([
   ["after its upgrade", true, FAILED_LATE, {}],
   ["with disableWait", true, FAILED, { startsPostHooksAtOnce: true }],
   ["after its upgrade, with stableFor", false, FAILED_LATE, { stableFor: 1_000 }],
-])("a HelmRelease that crashes %s is ready for Flux: %s", (_, isReady, newestRollout, gates) => {
+])("a HelmRelease that crashes %s is ready for Flux: %s", (_, expected, newestRollout, gates) => {
   const progress = { revision: "c1", tip: "c1", rollout: "incomplete" } as const;
-  const stack = {
-    config: { ...config, parent, gates: { ...config.gates, ...gates } },
-    status: { ...emptyStatus("db"), ...progress, objects: [CRASHING] },
-    tip: "c1",
-    newestRollout,
-  };
-  expect(isReadyForFlux(stack)).toBe(isReady);
+  const release = { ...config, parent, gates: { ...config.gates, ...gates } };
+  const status = { ...emptyStatus("db"), ...progress, objects: [CRASHING] };
+  const stack = { ...recordOfStatus(release, "elsewhere", status), rollouts: [newestRollout] };
+  expect(isReady(stack)).toBe(expected);
 });

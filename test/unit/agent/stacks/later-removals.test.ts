@@ -87,6 +87,7 @@ describe.each([
 
     test("does not hold a later prune, although no agent saw the commits", async () => {
       const agent = await run();
+      agent.repository("prod").hasParents = true;
       await agent.uninstall();
       agent.commit(typo);
       agent.commit({ "y/gone.yaml": null });
