@@ -8,7 +8,7 @@ import type { HoldContext } from "./context.ts";
 import { DeclarationsHold } from "./declarations.ts";
 import { ProjectHold } from "./project.ts";
 import { RollbackHold } from "./rollback.ts";
-import { findStateHold, findSuspension, findSwitchHold } from "./stored.ts";
+import { findSuspension, STORED_HOLDS } from "./stored.ts";
 import { UpgradeHold } from "./upgrade.ts";
 import { WindowHold } from "./window.ts";
 /** A stack's list of holds. Async methods throw `ClusterError`. */
@@ -33,16 +33,13 @@ export class StackHolds {
 
   /** The holds as of now. It is read before each write, so no row may send a request or do much work. */
   get list(): readonly StackHold[] {
-    const context = this.#context;
     return [
       this.rollback.hold,
       this.window.hold,
-      findSuspension(context),
+      ...STORED_HOLDS.map((find) => find(this.#context)),
       this.approval.hold,
-      findStateHold(context),
       this.upgrade.hold,
       this.project.hold,
-      findSwitchHold(context),
       this.declarations.hold,
       this.window.holdOfDeclarations,
     ].filter((each) => each !== undefined);

@@ -5,7 +5,8 @@ import { activeSuspension } from "../../../core/state/holds/suspension.ts";
 import { isLeftToTool } from "../../../core/state/holds/switch-record.ts";
 import type { StackHold } from "../../../core/target/holds.ts";
 import type { HoldContext } from "./context.ts";
-// The holds that follow from the stored states alone.
+/** The holds that follow from the settings and the stored states alone. */
+export const STORED_HOLDS = [findSuspension, findStateHold, findSwitchHold];
 
 /** A stack is also suspended with its ancestors, and with the stacks that a move or a rename has taken it from. */
 export function findSuspension({ setup, state }: HoldContext): StackHold<"suspension"> | undefined {
@@ -38,7 +39,7 @@ function findInheritedSuspension({
 }
 
 /** A state that is not known may have a suspension, and one that cannot be written records no rollout. */
-export function findStateHold({ state }: HoldContext): StackHold | undefined {
+function findStateHold({ state }: HoldContext): StackHold | undefined {
   const isRead =
     state.current !== undefined && state.listSuspensionSources().every((it) => state.contentOf(it));
   if (!isRead) return { cause: "unread-state" };
@@ -46,7 +47,7 @@ export function findStateHold({ state }: HoldContext): StackHold | undefined {
 }
 
 /** `lockstep switch` keeps its record in the state of the top-level stack. */
-export function findSwitchHold({ setup: { config }, state }: HoldContext): StackHold | undefined {
+function findSwitchHold({ setup: { config }, state }: HoldContext): StackHold | undefined {
   const { switched } = state.contentOf(rootNameOf(config)) ?? {};
   return switched && isLeftToTool(switched, config) ? { cause: "switch" } : undefined;
 }
