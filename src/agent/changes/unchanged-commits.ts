@@ -1,9 +1,4 @@
-import {
-  isRejected,
-  type LoggedChange,
-  listChangesUpTo,
-  STACK_PREFIX,
-} from "../../core/changes/log.ts";
+import { isRejected, type LoggedChange, listChangesUpTo } from "../../core/changes/log.ts";
 import { changesItself } from "../../core/changes/own-changes.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
@@ -11,6 +6,7 @@ import { WINDOW_TRAILER } from "../../core/config/windows/calendar.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { hasTrailer } from "../../core/model/base/trailer.ts";
 import type { Checkout } from "../../core/revisions/checkout.ts";
+import { STACK_PREFIX } from "../../core/state/status/rollout-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { withDeadline } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";

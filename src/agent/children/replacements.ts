@@ -12,7 +12,7 @@ import {
   indexCounterparts,
   seemsToReplace,
 } from "../../core/plan/prune/replacing-stack.ts";
-import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import { type RolloutRecord, STACK_PREFIX } from "../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import { assess } from "../../core/state/verdict/assessment.ts";
 import { findProbableMove } from "./probable-moves.ts";
@@ -108,9 +108,7 @@ function isMoveOfOther({ objects }: StackStatus, { name }: StackConfig): boolean
   return objects.some(({ blockers }) =>
     blockers.some(
       ({ reason, to }) =>
-        reason === "ProbableMove" &&
-        to.startsWith(HELD_STACK_PREFIX) &&
-        to !== HELD_STACK_PREFIX + name,
+        reason === "ProbableMove" && to.startsWith(STACK_PREFIX) && to !== STACK_PREFIX + name,
     ),
   );
 }

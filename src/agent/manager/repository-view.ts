@@ -1,10 +1,5 @@
 import { LRUCache } from "lru-cache";
-import {
-  isRejected,
-  type LoggedChange,
-  parseChangeLog,
-  STACK_PREFIX,
-} from "../../core/changes/log.ts";
+import { isRejected, type LoggedChange, parseChangeLog } from "../../core/changes/log.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { maskCredentials } from "../../core/model/base/masking.ts";
@@ -17,6 +12,7 @@ import { type BranchReport, selectReportBranches } from "../../core/report/fleet
 import { summarizeCommit } from "../../core/report/history/transitions.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import type { DesiredState } from "../../core/revisions/desired-state.ts";
+import { STACK_PREFIX } from "../../core/state/status/rollout-record.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 
 /** For how long the fleet's reports, and a failure to read Git, are reused. */

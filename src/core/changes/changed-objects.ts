@@ -8,8 +8,9 @@ import { podTemplateOrPodOf } from "../model/object/kind-family.ts";
 import { objectKey } from "../model/object/object-id.ts";
 import { declaredVersion, type VersionPaths } from "../rollout/graph/declared-version.ts";
 import { listImages } from "../rollout/versions/image-history.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import { pairChangedManifests, type RenderedContent, toolBodiesOf } from "./content.ts";
-import { type ChangedObject, type LoggedChange, OBJECTS_MAX, STACK_PREFIX } from "./log.ts";
+import { type ChangedObject, type LoggedChange, OBJECTS_MAX } from "./log.ts";
 
 const IMAGES_MAX = 5;
 const DIGEST_LENGTH = 8;

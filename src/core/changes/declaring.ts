@@ -4,10 +4,11 @@ import type { StackConfig } from "../config/agent-config.ts";
 import type { TreeChanges } from "../manifests/files/footprint.ts";
 import { ancestorsOf, isWithin, normalizeFolder } from "../manifests/files/source-tree.ts";
 import { once } from "../model/base/memoize.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import type { CommitSummary } from "../state/status/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
 import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
-import { type ChangeLog, isMadeBy, type LoggedChange, mayChange, STACK_PREFIX } from "./log.ts";
+import { type ChangeLog, isMadeBy, type LoggedChange, mayChange } from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
 export interface Ancestor {

@@ -3,6 +3,7 @@ import type { Declarations } from "../children/declarations/declarations.ts";
 import { overlayDeclarations } from "../children/declarations/newest-declarations.ts";
 import type { Problem } from "../model/base/problem.ts";
 import type { JsonObject } from "../model/object/json.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import { type DescribeOptions, describeChangedObjects, type Rendered } from "./changed-objects.ts";
 import {
   type Cause,
@@ -12,7 +13,6 @@ import {
   type LoggedChange,
   limitChanges,
   OBJECTS_MAX,
-  STACK_PREFIX,
   UNRECORDED_ID,
 } from "./log.ts";
 

@@ -4,9 +4,6 @@ import { parseJson } from "../model/object/json.ts";
 import type { ReadonlyOutput } from "../model/values/schema-types.ts";
 import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../state/status/stack-change.ts";
 
-/** Among the objects of a change, the prefix of a stack's name. It stands for that stack's declaration. */
-export const STACK_PREFIX = "Stack/";
-
 /** In place of a content id that was not recorded. It equals no other. */
 export const UNRECORDED_ID = "unknown";
 

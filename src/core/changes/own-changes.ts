@@ -1,4 +1,5 @@
-import { type ChangeLog, isRejected, type LoggedChange, STACK_PREFIX } from "./log.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
+import { type ChangeLog, isRejected, type LoggedChange } from "./log.ts";
 
 // A parent's log also has what commits did to its children, and to their declarations.
 

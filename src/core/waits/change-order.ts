@@ -1,14 +1,9 @@
 import { dequal } from "dequal";
-import {
-  type ChangeLog,
-  type LoggedChange,
-  listChangesUpTo,
-  mayChange,
-  STACK_PREFIX,
-} from "../changes/log.ts";
+import { type ChangeLog, type LoggedChange, listChangesUpTo, mayChange } from "../changes/log.ts";
 import { fetcherOf } from "../config/stack-set.ts";
 import type { ObjectPlan, Plan } from "../plan/model/plan.ts";
 import type { Snapshot } from "../plan/model/snapshot.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import { EARLIER_COMMITS_MAX } from "../state/status/stack-change.ts";
 import { type ClearedMark, type StacksView } from "./view.ts";
 

@@ -6,7 +6,7 @@ import { findReachable } from "../model/base/collections.ts";
 import type { Json, JsonObject } from "../model/object/json.ts";
 import type { ObjectKey } from "../model/object/object-id.ts";
 import type { ReasonCode } from "../rollout/verdict.ts";
-import { HELD_STACK_PREFIX } from "../state/status/rollout-record.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import type { ObjectStatus } from "../state/status/status-document.ts";
 import { isSettled, withoutReady } from "../state/status/status-predicates.ts";
 import { isStalled } from "../state/verdict/stuck-objects.ts";
@@ -129,16 +129,16 @@ export function waitsForDependent(
   }
   function listAwaitedByStack(name: string): readonly string[] {
     const stack = stacks.get(name);
-    const children = stacks.childrenOf(name).map((each) => HELD_STACK_PREFIX + each.name);
+    const children = stacks.childrenOf(name).map((each) => STACK_PREFIX + each.name);
     return [...listAwaited(stack ? listUnready(recordOf(stack)) : []), ...children];
   }
   const reached = findReachable<string>([target], (id) =>
-    id.startsWith(HELD_STACK_PREFIX)
-      ? listAwaitedByStack(id.slice(HELD_STACK_PREFIX.length))
+    id.startsWith(STACK_PREFIX)
+      ? listAwaitedByStack(id.slice(STACK_PREFIX.length))
       : // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a blocker names its target by key
         listAwaitedByObject(id as ObjectKey),
   );
-  return reached.has(dependent) || reached.has(HELD_STACK_PREFIX + own.config.name);
+  return reached.has(dependent) || reached.has(STACK_PREFIX + own.config.name);
 }
 
 function listUnready({ ownStatus }: StackRecord): readonly ObjectStatus[] {

@@ -1,5 +1,4 @@
 import { objectLogPath, objectPath } from "../../agent/runtime/page-paths.ts";
-import { STACK_PREFIX } from "../../core/changes/log.ts";
 import type { ObjectFate } from "../../core/changes/remains.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
 import { parseObjectId } from "../../core/model/object/object-id.ts";
@@ -9,6 +8,7 @@ import type { CommitTrace, TracedStack } from "../../core/report/commits/trace.t
 import { commitUrl } from "../../core/report/messages/forge-urls.ts";
 import { describeVersionChange } from "../../core/report/messages/rollouts.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
+import { STACK_PREFIX } from "../../core/state/status/rollout-record.ts";
 import { explainCheck } from "../../core/state/wording/checks.ts";
 import { createObjectNamer } from "../../core/state/wording/objects.ts";
 import { ago, elementId, hint, joinFirst, timeLeft } from "../html/elements.ts";

@@ -17,7 +17,7 @@ import type { PageStack } from "../../core/report/page-document.ts";
 import { findLastGood, parseRollouts } from "../../core/state/records/rollout-history.ts";
 import { describeActor } from "../../core/state/status/actions.ts";
 import { headlineOf, listNotableBlame } from "../../core/state/status/named-commit.ts";
-import { HELD_STACK_PREFIX, type RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import { type RolloutRecord, STACK_PREFIX } from "../../core/state/status/rollout-record.ts";
 import type { CommitSummary } from "../../core/state/status/stack-change.ts";
 import { explainCause } from "../../core/state/wording/stalls.ts";
 import {
@@ -173,8 +173,8 @@ function link(href: string | undefined, text: string): ElementContent {
 function renderHeldObjects(ids: readonly string[], context: StackContext): ElementContent {
   if (ids.length === 0) return undefined;
   const links = joinFirst(ids, LISTED_MAX, (id) =>
-    id.startsWith(HELD_STACK_PREFIX)
-      ? `stack ${id.slice(HELD_STACK_PREFIX.length)}`
+    id.startsWith(STACK_PREFIX)
+      ? `stack ${id.slice(STACK_PREFIX.length)}`
       : objectLink(context, id),
   );
   return html.p({ class: "rollout-held" }, "Held back: ", links);

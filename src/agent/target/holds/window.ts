@@ -6,10 +6,7 @@ import { hasTrailer } from "../../../core/model/base/trailer.ts";
 import { parseRollouts } from "../../../core/state/records/rollout-history.ts";
 import type { WindowHoldStatus } from "../../../core/state/status/incident-status.ts";
 import type { CommitWithInputs } from "../../../core/state/status/rollout-record.ts";
-import {
-  HELD_STACK_PREFIX,
-  type RolloutRecord,
-} from "../../../core/state/status/rollout-record.ts";
+import { type RolloutRecord, STACK_PREFIX } from "../../../core/state/status/rollout-record.ts";
 import type { StackStatus } from "../../../core/state/status/status-document.ts";
 import type { ActivationFacts } from "../../../core/target/facts.ts";
 import type { StackHold } from "../../../core/target/holds.ts";
@@ -334,8 +331,7 @@ function isStillPendingFor(
   { name, parent }: Deps["setup"]["config"],
 ): boolean {
   const names = [name, ...(parent?.lineage ?? [])];
-  const isHeld =
-    outcome === "failed" && names.some((each) => held.includes(HELD_STACK_PREFIX + each));
+  const isHeld = outcome === "failed" && names.some((each) => held.includes(STACK_PREFIX + each));
   return (outcome === "in-progress" || isHeld) && start > (newestOwnRollout?.start ?? "");
 }
 

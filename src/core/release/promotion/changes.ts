@@ -1,6 +1,7 @@
-import { type ChangeLog, STACK_PREFIX } from "../../changes/log.ts";
+import { type ChangeLog } from "../../changes/log.ts";
 import { haveSameResult, isOwnChange } from "../../changes/remains.ts";
 import type { PromotedStack } from "../../report/messages/promotion.ts";
+import { STACK_PREFIX } from "../../state/status/rollout-record.ts";
 
 /**
  * The versions that a promotion moves in one stack. `undefined` if it leaves the stack's objects alone.

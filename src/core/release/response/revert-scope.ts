@@ -1,8 +1,9 @@
 import { listSuspects, withoutRepeats } from "../../changes/authors.ts";
-import { isMadeBy, listChangesUpTo, STACK_PREFIX } from "../../changes/log.ts";
+import { isMadeBy, listChangesUpTo } from "../../changes/log.ts";
 import type { History } from "../../changes/status-fields.ts";
 import type { UnresolvedFailure } from "../../state/records/stored-failure.ts";
 import { changeOf } from "../../state/status/named-commit.ts";
+import { STACK_PREFIX } from "../../state/status/rollout-record.ts";
 import type { CommitSummary } from "../../state/status/stack-change.ts";
 
 /** What the revert of a failure is about. */

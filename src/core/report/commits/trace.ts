@@ -1,8 +1,9 @@
-import { isMadeBy, type LoggedChange, listChangesUpTo, STACK_PREFIX } from "../../changes/log.ts";
+import { isMadeBy, type LoggedChange, listChangesUpTo } from "../../changes/log.ts";
 import { readChangeLog } from "../../changes/stored-log.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import { compareText } from "../../model/base/text.ts";
 import { parseRollouts } from "../../state/records/rollout-history.ts";
+import { STACK_PREFIX } from "../../state/status/rollout-record.ts";
 import { EARLIER_COMMITS_MAX } from "../../state/status/stack-change.ts";
 import type { LoggedStack } from "./position.ts";
 import {

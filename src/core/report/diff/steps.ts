@@ -1,5 +1,5 @@
 import { findStronglyConnectedComponents } from "../../rollout/graph/order/components.ts";
-import { HELD_STACK_PREFIX } from "../../state/status/rollout-record.ts";
+import { STACK_PREFIX } from "../../state/status/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../../state/status/status-document.ts";
 import { isSettled } from "../../state/status/status-predicates.ts";
 import { findLastingHolds, type LastingHold } from "./lasting-holds.ts";
@@ -72,7 +72,7 @@ function isChange({ action }: ObjectStatus): boolean {
 function indexTargets(plans: readonly StackStatus[]): ReadonlyMap<string, Node> {
   return new Map(
     plans.flatMap((plan) => [
-      ...(canRollOut(plan) ? [[HELD_STACK_PREFIX + plan.name, plan] as const] : []),
+      ...(canRollOut(plan) ? [[STACK_PREFIX + plan.name, plan] as const] : []),
       ...plan.objects.filter(isChange).map((each): [string, Node] => [each.id, each]),
     ]),
   );

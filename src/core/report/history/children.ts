@@ -1,9 +1,9 @@
 import type { ChangeLog } from "../../changes/log.ts";
 import { describeValidationError } from "../../model/base/problem.ts";
 import {
-  HELD_STACK_PREFIX,
   isGoodRollout,
   type RolloutRecord,
+  STACK_PREFIX,
 } from "../../state/status/rollout-record.ts";
 import type { StackStatus } from "../../state/status/status-document.ts";
 import { hasSkippedChange, withoutReady } from "../../state/status/status-predicates.ts";
@@ -300,7 +300,7 @@ function assessUnchanged(
   );
   return {
     isDone: rollout !== undefined && revision === tip && !hasHeldObjects && !isProgressing,
-    held: hasHeldObjects ? [HELD_STACK_PREFIX + name] : [],
+    held: hasHeldObjects ? [STACK_PREFIX + name] : [],
   };
 }
 

@@ -2,7 +2,7 @@ import { objectKey } from "../../model/object/object-id.ts";
 import type { OutgoingEdge } from "../../plan/stacks/graph/stack-order.ts";
 import { isReversible } from "../../rollout/graph/model/edge.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
-import { HELD_STACK_PREFIX } from "../../state/status/rollout-record.ts";
+import { STACK_PREFIX } from "../../state/status/rollout-record.ts";
 import type {
   BlockerStatus,
   ObjectStatus,
@@ -31,13 +31,13 @@ export function withReturnOrder(
       .filter(
         ({ object: { blockers, id } }) =>
           gated.has(`${id} ${target.object.id}`) ||
-          blockers.some(({ to }) => to === HELD_STACK_PREFIX + target.stack),
+          blockers.some(({ to }) => to === STACK_PREFIX + target.stack),
       )
       .map((dependent) => ({ dependent, target })),
   );
   function reorder(object: ObjectStatus, stack: string): ObjectStatus {
     const followers = pairs.flatMap(({ dependent, target }) =>
-      dependent.stack === stack ? HELD_STACK_PREFIX + target.stack : [],
+      dependent.stack === stack ? STACK_PREFIX + target.stack : [],
     );
     const blockers = [
       ...object.blockers.filter(({ to }) => !followers.includes(to)),

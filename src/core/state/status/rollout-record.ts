@@ -3,8 +3,8 @@ import { periodSchema, type ReadonlyOutput } from "../../model/values/schema-typ
 import { rolloutWatchSchema, stallSchema } from "./judgement.ts";
 import { commitSummarySchema, stackChangeSchema } from "./stack-change.ts";
 
-/** In a record's `held` ids, the prefix of a child stack's name. */
-export const HELD_STACK_PREFIX = "Stack/";
+/** Among the ids of objects, the prefix of a stack's name. In a change, it stands for that stack's declaration. */
+export const STACK_PREFIX = "Stack/";
 
 /** How many commits a failure names. */
 export const BLAMED_MAX = 10;
