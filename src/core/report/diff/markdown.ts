@@ -19,7 +19,7 @@ import {
   type Review,
   summarizeReview,
 } from "./review.ts";
-import { orderSteps, type PlanSteps } from "./steps.ts";
+import { orderPreviewSteps, type PlanSteps } from "./steps.ts";
 
 /**
  * The length limit of a plan, so that it fits a comment on every forge. GitHub has the lowest
@@ -47,7 +47,7 @@ export function renderReview(
   title: string,
   review: Review,
   lengthMax = MARKDOWN_LENGTH_MAX,
-  steps = orderSteps(review.plan ? [review.plan] : []),
+  steps = orderPreviewSteps([review]),
 ): string {
   const head = [`### ${title}`, `**${summarizeReview(review)}**`, ...review.notes];
   const tables = listTables(review, steps).filter(({ rows }) => rows.length > 0);

@@ -64,6 +64,13 @@ export function orderSteps(
   };
 }
 
+/** A preview plans only the stacks that a pull request changes, so any other object may still change. */
+export function orderPreviewSteps(reviews: readonly { readonly plan?: StackStatus }[]): PlanSteps {
+  const plans = reviews.flatMap(({ plan }) => plan ?? []);
+  const holds = findLastingHolds(plans, () => true);
+  return orderSteps(plans, holds);
+}
+
 function isChange({ action }: ObjectStatus): boolean {
   return action !== "keep" && action !== "skip";
 }

@@ -4,7 +4,7 @@ import { countText } from "../../model/base/text.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../diff/markdown.ts";
 import { distinctFailures, type Review, summarizeReview } from "../diff/review.ts";
 import { joinSections } from "../diff/sections.ts";
-import { orderSteps, type PlanSteps } from "../diff/steps.ts";
+import { orderPreviewSteps, type PlanSteps } from "../diff/steps.ts";
 import { listNames } from "../messages/child-names.ts";
 import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
@@ -114,7 +114,7 @@ export function renderStackReviews(
   );
   const table = markdownTable({ columns: ["Stack", "Change", "Objects"], rows }, ROWS_MAX);
   const text = `${renderReview(title, headerReview, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
-  const steps = orderSteps(stacks.flatMap(({ review }) => review.plan ?? []));
+  const steps = orderPreviewSteps(stacks.map(({ review }) => review));
   const sections = sorted.map((stack) => {
     const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;
     return (lengthMax: number) => renderSection(stack, steps, lengthMax, isOpen);

@@ -113,6 +113,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     });
   return {
     ...review,
+    plan: assumeAccepted({ ...planned, objects }, comparison),
     changes,
     orphans: [...(input.isRemoved === true ? orphans.keys() : changedKeys)]
       .filter((id) => !comparison.after.has(id))
@@ -168,6 +169,22 @@ function withoutTargetState(quoting: BlockerStatus): BlockerStatus {
   return { ...blocker, have: "" };
 }
 
+/** Whether a placeholder may have caused the server to reject the object. */
+function isUnverified(id: string, code: string, comparison: PullRequestComparison): boolean {
+  return ["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(id);
+}
+
+/** Such an object holds nothing back, so it gets a step like any other. */
+function assumeAccepted(plan: StackStatus, comparison: PullRequestComparison): StackStatus {
+  const unverified = plan.refusals.filter(({ code, id }) => isUnverified(id, code, comparison));
+  const ids = new Set(unverified.map(({ id }) => id));
+  return {
+    ...plan,
+    refusals: plan.refusals.filter(({ id }) => !ids.has(id)),
+    objects: plan.objects.map((each) => (ids.has(each.id) ? { ...each, action: "apply" } : each)),
+  };
+}
+
 /**
  * Drops failures that also occur without the pull request, and those that a placeholder may have
  * caused. Withholds messages that may quote a private object.
@@ -186,7 +203,7 @@ function filterFailures(
     const { where, code, message } = failure;
     const isChanged = comparison.changedKeys.has(where);
     if (!isChanged && existingFailures.has(`${where} ${code}`)) continue;
-    if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
+    if (isUnverified(where, code, comparison)) {
       if (isChanged) unverifiedNames.push(`${markdownCode(review.name(where))} (${code})`);
       continue;
     }

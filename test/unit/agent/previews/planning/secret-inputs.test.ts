@@ -1,6 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 import { expect, test } from "vitest";
-import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
+import { type JsonObject, textAt } from "../../../../../src/core/model/object/json.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import {
   dataObject,
@@ -25,8 +26,11 @@ function valuesFromSpec(kind: string, name: string): JsonObject {
  * Previews the changes, and checks that the comment does not leak the secret. Also returns the
  * children that the preview rendered.
  */
-async function preview(changes: Record<string, string>, secret = SECRET) {
-  const manager = runFakeManager();
+async function preview(
+  changes: Record<string, string>,
+  secret = SECRET,
+  manager = runFakeManager(),
+) {
   manager.cluster.put(dataObject("Secret", "vars", { TOKEN: secret }));
   manager.cluster.put(dataObject("ConfigMap", "private", { TOKEN: secret }));
   const files = {
@@ -71,4 +75,17 @@ test.each([
   const { comment } = await preview(changes);
   expect(comment).toContain("shop-db-helm");
   expect((await preview(changes, "Hs8dYc3uJe6bNa1f")).comment).toBe(comment);
+});
+
+test("an object that the server may reject only for its placeholder is not shown as held", async () => {
+  const manager = runFakeManager();
+  const apply = manager.cluster.apply.bind(manager.cluster);
+  manager.cluster.apply = async (request) => {
+    if (!textAt(request.body, "data", "x")?.startsWith("b-")) return apply(request);
+    throw new ClusterError("invalid", "x is not allowed");
+  };
+  const changes = { "clusters/prod/db.yaml": helmRelease("db", { values: { x: "b-${TOKEN}" } }) };
+  const { comment } = await preview(changes, SECRET, manager);
+  expect(comment).toContain("**Not verified:**");
+  expect(comment).not.toContain("held");
 });
