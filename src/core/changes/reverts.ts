@@ -14,8 +14,7 @@ export function listReverts({ changes }: ChangeLog): readonly RevertedChange[] {
   const own = changes.filter(isOwnChange);
   return own.flatMap((change, index) => {
     const end = own.findLastIndex(
-      (_, newest) =>
-        newest < index && isTakenBack(change, own.slice(newest, index), own[index + 1]),
+      (each, later) => later < index && isTakenBack(change, each, own[index + 1]),
     );
     const revert = own[end];
     if (revert === undefined) return [];
@@ -27,24 +26,19 @@ export function listReverts({ changes }: ChangeLog): readonly RevertedChange[] {
 }
 
 /**
- * Whether the stack, all objects of the change, or one of its versions is as before it.
- * @param later The own changes after it, newest first.
+ * Whether the stack, or one of the versions that the change brought, is as before it. An object that merely
+ * returns, such as a count of replicas, says nothing against the commits in between.
  */
 function isTakenBack(
   change: LoggedChange,
-  later: readonly LoggedChange[],
+  later: LoggedChange,
   previous: LoggedChange | undefined,
 ): boolean {
   if (haveSameResult(change, previous)) return false;
-  const [newest] = later;
-  const isVersionBack = newest?.objects?.some(
+  const isVersionBack = later.objects?.some(
     ({ id, version }) =>
       version?.after &&
       change.objects?.find((each) => each.id === id)?.version?.before === version.after,
   );
-  return (
-    isVersionBack === true ||
-    haveSameResult(newest, previous) ||
-    findRemains(change, later, previous).state === "reverted"
-  );
+  return isVersionBack === true || haveSameResult(later, previous);
 }

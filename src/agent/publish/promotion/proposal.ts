@@ -1,4 +1,4 @@
-import { AgentError } from "../../../core/model/base/errors.ts";
+import { AgentError, tolerate } from "../../../core/model/base/errors.ts";
 import { truncate } from "../../../core/model/base/text.ts";
 import type { ProposalVerdict } from "../../../core/release/promotion/decision.ts";
 import {
@@ -91,8 +91,8 @@ export class PromotionProposal {
       : verdict;
     // A token that may not post statuses must still close the pull request.
     if (status !== undefined) await this.#post(commit, toCommitStatus(status));
-    const mustRead = isUrgent || withdrawn !== undefined || this.#seen === undefined;
-    if (mustRead) this.#pullRequest.refresh();
+    if (isUrgent) await this.#pullRequest.attemptNow().catch(tolerate(AgentError));
+    else if (withdrawn !== undefined || this.#seen === undefined) this.#pullRequest.refresh();
     await this.#pullRequest.settle();
     return (this.#seen ?? "open") === "open" ? undefined : this.#end(this.current);
   }

@@ -18,7 +18,7 @@ test.each([
   ["further changes", ["1x 1x", "2x 1x", "3x 1y"], []],
   ["a revert", ["1x 1x", "1y 1x", "1x 1x"], ["c2 undoes c1"]],
   ["a revert of two commits", ["1x 1x", "1y 1x", "1z 1x", "1x 1x"], ["c3 undoes c1,c2"]],
-  ["a revert after another change", ["1x 1x", "1y 1x", "1y 1y", "1x 1y"], ["c3 undoes c1"]],
+  ["a setting that returns after a release", ["1x 1x", "1y 1x", "1y 2x", "1x 2x"], []],
   ["a return to the version alone", ["1x 1x", "2y 1x", "1y 1x"], ["c2 undoes c1"]],
   ["a partial revert without a version", ["1x 1x", "1y 1y", "1x 1y"], []],
 ])("the reverts in a log with %s", (_, commits, expected) => {
