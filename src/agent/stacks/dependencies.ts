@@ -148,8 +148,9 @@ export class StackDependencies {
 
   /** Call it with each complete plan. */
   onPlanned(plan: Plan, snapshot: Snapshot): void {
-    const { registry, setup } = this.#deps;
+    const { otherStacks, registry, setup } = this.#deps;
     const { config } = setup;
+    otherStacks.records.forgetQuestions();
     if (config.dependsOn === undefined || dependencyKindOf(config) !== "readiness") return;
     if (snapshot.isRollback === true || config.parent?.invalid !== undefined) return;
     if (isCleared(plan, snapshot)) {

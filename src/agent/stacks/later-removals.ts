@@ -94,12 +94,13 @@ async function listInGitBefore(
   { own: { setup, source }, registry }: Deps,
 ): Promise<readonly ObjectKey[]> {
   const { before, commit, remover, removed } = at;
-  const { changes = [] } = registry.recordOf(remover.name)?.log ?? {};
-  if (!changes.some((each) => isMadeBy(each, commit))) return [];
+  const log = registry.recordOf(remover.name)?.log;
+  // A range does not list its commits.
+  if (!log?.changes.some((each) => isMadeBy(each, commit) || each.after !== undefined)) return [];
   if (removed !== undefined) {
     // Its declaration may have been copied to the broken stack first.
     if (hasUnknownNames && names.has(removed.name)) return [];
-    if (!changes.some((each) => removesChild(each, removed.name, commit))) return [];
+    if (!removesChild(log, removed.name, commit)) return [];
     if (!followSameRef(setup.config, remover) || setup.config.helm.chart) return orphans;
   }
   const [inputs = source.inputs.current] = await source.inputs.readHistory();

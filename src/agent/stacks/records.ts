@@ -88,6 +88,11 @@ export class StackRecords {
     return isNew;
   }
 
+  /** Once a plan is complete, nothing that it has asked for needs a read. */
+  forgetQuestions(): void {
+    this.#questions.clear();
+  }
+
   /** Runs a rule. `unread` means that it has asked something new, and must run again after `answer`. */
   decide<Result>(rule: (view: StacksView) => Result): Result | "unread" {
     const asked: string[] = [];
@@ -150,7 +155,8 @@ export class StackRecords {
         const answer = reportsHere
           ? ask(`fetch ${stack.name}`, async () => this.#requestFetch(stack))
           : ask(`objects ${stack.name}`, async () => this.#readObjects(stack));
-        return answer ? (answer.record ?? published) : recordOfStatus(stack, "unknown");
+        if (answer) return answer.record ?? published;
+        return reportsHere ? { ...published, origin: "unknown" } : recordOfStatus(stack, "unknown");
       },
       findOwners: (key) =>
         [...registry.objects.find(key, config.name)].flatMap((it) => stacks.current.get(it) ?? []),

@@ -10,9 +10,10 @@ import { declaredVersion, type VersionPaths } from "../rollout/graph/declared-ve
 import { listImages } from "../rollout/versions/image-history.ts";
 import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import { pairChangedManifests, type RenderedContent, toolBodiesOf } from "./content.ts";
-import { type ChangedObject, type LoggedChange, OBJECTS_MAX } from "./log.ts";
+import { type ChangedObject, type LoggedChange, OBJECTS_MAX, toDeclared } from "./log.ts";
 
 const IMAGES_MAX = 5;
+const DECLARED_MAX = 500;
 const DIGEST_LENGTH = 8;
 
 const NO_DECLARATIONS: Declarations = { children: [], isComplete: true };
@@ -35,7 +36,7 @@ export function describeChangedObjects(
   before: Rendered,
   after: Rendered,
   options: DescribeOptions,
-): Required<Pick<LoggedChange, "objects">> & Pick<LoggedChange, "more"> {
+): Required<Pick<LoggedChange, "objects">> & Pick<LoggedChange, "declared" | "more"> {
   const pairs = pairChangedManifests(before.checkout, after.checkout);
   const workloads = new Set(pairs.filter(([, a, b]) => changesPods(a?.body, b?.body)));
   const versioned = pairs.filter(([, a, b]) => versionOf(a, options) !== versionOf(b, options));
@@ -57,7 +58,10 @@ export function describeChangedObjects(
   const declarations = describeDeclarations(before, after, options.stack);
   const objects = [...manifests, ...declarations].slice(0, OBJECTS_MAX);
   const more = pairs.length + declarations.length - objects.length;
-  return { objects, ...(more > 0 && { more }) };
+  if (more === 0) return { objects };
+  const stacks = declarations.filter(({ id }) => id.startsWith(STACK_PREFIX));
+  const declared = Object.fromEntries(stacks.map((each) => [each.id, toDeclared(each)]));
+  return { objects, more, ...(stacks.length <= DECLARED_MAX && { declared }) };
 }
 
 function versionOf(manifest: Manifest | undefined, options: DescribeOptions): string | null {

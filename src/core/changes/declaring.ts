@@ -8,7 +8,7 @@ import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import type { CommitSummary } from "../state/status/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
 import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
-import { type ChangeLog, isMadeBy, type LoggedChange, mayChange } from "./log.ts";
+import { type ChangeLog, findDeclared, isMadeBy, type LoggedChange, mayChange } from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
 export interface Ancestor {
@@ -45,8 +45,7 @@ export function findDeclaring(
 export function findCreation([parent]: readonly Ancestor[]): LoggedChange | undefined {
   const { child = "", log } = parent ?? {};
   const found = log?.changes.find((each) => mayDeclare(each, child));
-  const object = found?.objects?.find(({ id }) => id === STACK_PREFIX + child);
-  return object && object.before === undefined ? found : undefined;
+  return found && findDeclared(found, child) === "added" ? found : undefined;
 }
 
 function mayDeclare(change: LoggedChange, child: string): boolean {

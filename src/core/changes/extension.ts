@@ -65,7 +65,7 @@ interface Position {
   readonly rejected?: Rejected | undefined;
 }
 
-type Effect = Pick<LoggedChange, "content" | "error" | "more" | "objects" | "only">;
+type Effect = Pick<LoggedChange, "content" | "declared" | "error" | "more" | "objects" | "only">;
 
 export function isRendered(outcome: RenderOutcome): outcome is Rendered {
   return "id" in outcome;

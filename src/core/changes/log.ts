@@ -2,6 +2,7 @@ import { z } from "zod";
 import { takeFitting } from "../model/base/encoding.ts";
 import { parseJson } from "../model/object/json.ts";
 import type { ReadonlyOutput } from "../model/values/schema-types.ts";
+import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import { commitSummarySchema, EARLIER_COMMITS_MAX } from "../state/status/stack-change.ts";
 
 /** In place of a content id that was not recorded. It equals no other. */
@@ -30,6 +31,9 @@ const changedObjectSchema = z.object({
 });
 export type ChangedObject = ReadonlyOutput<typeof changedObjectSchema>;
 
+const declaredSchema = z.enum(["added", "changed", "removed"]);
+type Declared = z.infer<typeof declaredSchema>;
+
 const causeSchema = commitSummarySchema.extend({
   /** A setting, variable or chart version changed. `commit` is only where the stack was then. */
   isInput: z.literal(true).exactOptional(),
@@ -49,6 +53,8 @@ const changeSchema = causeSchema.extend({
   objects: z.array(changedObjectSchema).exactOptional(),
   /** How many `objects` are left out. */
   more: z.int().exactOptional(),
+  /** With `more`: all the children whose declaration it changed. Absent if even those are too many. */
+  declared: z.record(z.string(), declaredSchema).exactOptional(),
   /** Set if it changed only the files of the children in `objects`, or only settings that roll nothing out. */
   only: z.enum(["children", "settings"]).exactOptional(),
   /** The fetched tip that brought it. For a child, that is a commit of its parent. */
@@ -101,8 +107,21 @@ export function isMadeBy({ commit, isInput, others = [] }: LoggedChange, id: str
 }
 
 /** Whether the change concerns the object, or may do so. */
-export function mayChange({ more, objects }: LoggedChange, id: string): boolean {
+export function mayChange({ declared, more, objects }: LoggedChange, id: string): boolean {
+  if (declared && id.startsWith(STACK_PREFIX)) return Object.hasOwn(declared, id);
   return objects === undefined || more !== undefined || objects.some((each) => each.id === id);
+}
+
+export function toDeclared({ after, before }: ChangedObject): Declared {
+  if (before === undefined) return "added";
+  return after === undefined ? "removed" : "changed";
+}
+
+/** What a parent's change did to the declaration of a child, if that is known. */
+export function findDeclared(change: LoggedChange, child: string): Declared | undefined {
+  if (change.only !== undefined) return undefined;
+  const object = change.objects?.find(({ id }) => id === STACK_PREFIX + child);
+  return object ? toDeclared(object) : change.declared?.[STACK_PREFIX + child];
 }
 
 /** The changes up to a commit that the stack has had as its tip. Empty if the log does not go back that far. */

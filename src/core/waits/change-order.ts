@@ -1,5 +1,12 @@
 import { dequal } from "dequal";
-import { type ChangeLog, type LoggedChange, listChangesUpTo, mayChange } from "../changes/log.ts";
+import {
+  type ChangeLog,
+  findDeclared,
+  isRejected,
+  type LoggedChange,
+  listChangesUpTo,
+  mayChange,
+} from "../changes/log.ts";
 import { fetcherOf } from "../config/stack-set.ts";
 import type { ObjectPlan, Plan } from "../plan/model/plan.ts";
 import type { Snapshot } from "../plan/model/snapshot.ts";
@@ -36,17 +43,14 @@ function findCreationStart(
   view: StacksView,
   now: ClearedMark | undefined,
 ): ChangeStart | undefined {
-  const { config, log } = view.own;
-  const parent = view.stacks.get(config.parent?.name ?? "");
-  if (!parent || !config.parent?.sharesCommit || config.parent.formerName) return undefined;
+  const { name, parent: link } = view.own.config;
+  const parent = view.stacks.get(link?.name ?? "");
+  if (!parent || !link?.sharesCommit || link.formerName) return undefined;
+  const { changes = [] } = view.recordOf(parent).log ?? {};
   // A parent that is new too may have been declared by a commit of another source.
-  if (now?.origin && (view.recordOf(parent).log?.changes.length ?? 0) < 2) return undefined;
-  const first = log?.changes.at(-1);
-  return first && isCreation(first) ? startOf(first) : undefined;
-}
-
-function isCreation({ isInput, objects }: LoggedChange): boolean {
-  return !isInput && objects?.every(({ before }) => before === undefined) === true;
+  if (now?.origin && changes.length < 2) return undefined;
+  const creation = changes.find((each) => findDeclared(each, name) === "added");
+  return creation && !creation.isInput ? startOf(creation) : undefined;
 }
 
 /**
@@ -76,10 +80,14 @@ export function mayHaveRedeclared({ changes }: ChangeLog, child: string, commit:
   return changes.some((it) => it.commit === commit && (mayDeclare(it) || it === changes.at(-1)));
 }
 
-/** Whether a parent's change has removed a child that it still declared before this commit. */
-export function removesChild(change: LoggedChange, child: string, commit: string): boolean {
-  const { after, before } = change.objects?.find(({ id }) => id === STACK_PREFIX + child) ?? {};
-  return before !== undefined && after === undefined && dequal(startOf(change), { at: commit });
+/** Whether this commit has removed a child that its parent still declared before it. */
+export function removesChild({ changes }: ChangeLog, child: string, commit: string): boolean {
+  const index = changes.findIndex(
+    (each) => findDeclared(each, child) === "removed" && dequal(startOf(each), { at: commit }),
+  );
+  // If the parent could not be read before, the child may have left with any commit since it could.
+  const previous = changes.slice(index + 1).find(({ only }) => only !== "children");
+  return index >= 0 && !(previous && isRejected(previous) && previous.objects === undefined);
 }
 
 /** `undefined` if the change has more commits than it lists. */

@@ -17,6 +17,8 @@ import { type StacksView, type Wait } from "./view.ts";
 /** The gates that compare no versions. Flux has none of them. */
 const ORDER_GATES: ReadonlySet<string> = new Set(["exists", "ready", "rolled-out"]);
 
+const FIRST_BATCH_SIZE = 16;
+
 /**
  * Like `checkRollout`, but passes a dependency that Flux would call ready, if all that is unfinished there came
  * before the waiting stack's changes.
@@ -70,9 +72,12 @@ function mayPassAll(stacks: readonly StackConfig[], isAwaited: boolean, search: 
     ({ name, parent }) => parent?.isRemoved !== true && !visited.has(`${name} ${isAwaited}`),
   );
   for (const { name } of unvisited) visited.add(`${name} ${isAwaited}`);
-  // All are asked for before any is judged, so that they are read together.
-  const records = unvisited.map((each) => readDependency(each, view));
-  return records.every((each) => mayPass(each, isAwaited, search));
+  // A batch is asked for before any of it is judged, so that it is read together. The first may already decide.
+  for (let size = FIRST_BATCH_SIZE; unvisited.length > 0; size *= 2) {
+    const records = unvisited.splice(0, size).map((each) => readDependency(each, view));
+    if (!records.every((each) => mayPass(each, isAwaited, search))) return false;
+  }
+  return true;
 }
 
 function hasOnlyEarlierChanges(record: StackRecord, { start, view }: Search): boolean {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import {
@@ -185,6 +186,38 @@ test("a broken stack holds a prune if a file of values outside its folder change
   const agent = await runArgoParent({ ...files, "x/Chart.yaml": "" }, SETTINGS);
   await agent.push({ "y/gone.yaml": null, "values/x.yaml": "a: 1" });
   expect(agent.has(GONE)).toBe(true);
+});
+
+test("a removal holds if it may have come while the parent could not be read", async () => {
+  const manager = runFakeManager();
+  const agent = await runArgoParent({}, SETTINGS, manager);
+  const failing = {
+    markers: ["kustomization.yaml"],
+    async prepare() {
+      throw new RenderError({ where: "kustomization.yaml", what: "fails", expected: "" });
+    },
+  };
+  manager.hooks.renderers = [failing, CHART_RENDERER, ...PLAIN_RENDERERS];
+  await agent.restart({ ...declare(stack("x"), chart("cache")), "x/a.yaml": NAMELESS });
+  const unreadable = { "clusters/prod/kustomization.yaml": "" };
+  await agent.push({ ...declare(stack("x")), ...unreadable, "x/b.yaml": TEMPLATED });
+  expect(agent.statusOf("prod")?.problems).toHaveLength(1);
+  await agent.push({ "clusters/prod/kustomization.yaml": null });
+  await agent.clock.advance(30_000);
+  expect(agent.has("ConfigMap/shop/cache")).toBe(true);
+});
+
+test("a broken stack does not hold a later removal in a commit with more objects than a change lists", async () => {
+  const manager = runFakeManager();
+  const agent = await runArgoParent({}, SETTINGS, manager);
+  manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
+  const many = Object.fromEntries(
+    Array.from({ length: 51 }, (_, index) => [`clusters/prod/${index}.yaml`, inShop(`n${index}`)]),
+  );
+  await agent.push(declare(chart("x", { odd: true }), chart("cache")));
+  await agent.push({ ...many, ...declare(chart("x", { odd: true })) });
+  await agent.clock.advance(10_000);
+  expect(agent.has("ConfigMap/shop/cache")).toBe(false);
 });
 
 test("a broken chart does not hold the later removal of another chart", async () => {
