@@ -56,7 +56,7 @@ export interface PullRequestQuery {
   readonly knownNumber?: number;
 }
 
-export interface PullRequestText {
+interface PullRequestText {
   readonly title: Masked<string>;
   readonly body: Masked<string>;
 }

@@ -14,7 +14,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { isRefusal, type StateStore } from "../state/store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { Announcer } from "./announcer.ts";
 import {

@@ -78,7 +78,8 @@ export class AheadTracker {
   }
 }
 
-function withoutDeclarations({ declarations: _, ...stored }: Ahead): ChildrenAhead {
+function withoutDeclarations(ahead: Ahead): ChildrenAhead {
+  const { declarations: _, ...stored } = ahead;
   return stored;
 }
 

@@ -229,15 +229,14 @@ function explainReadOnly(
   lookup: StackLookup,
 ): Message | undefined {
   const { name, mode, parent } = ancestor;
-  const { holds, state } = lookup.running(name) ?? {};
-  if (holds === undefined || state?.current === undefined)
-    return { code: "AncestorStarting", stack: name };
-  if (!holds.allowsWrites && !holds.has("approval"))
-    return { code: "AncestorSuspended", stack: name };
-  if (lookup.running(child.name)?.holds.has("approval") === true)
-    return { code: "RemovalUnapproved" };
+  const above = lookup.running(name);
+  const { cache, holds } = lookup.running(child.name) ?? {};
+  if (above?.state.current === undefined) return { code: "AncestorStarting", stack: name };
+  const isSuspended = !above.holds.allowsWrites && !above.holds.has("approval");
+  if (isSuspended) return { code: "AncestorSuspended", stack: name };
+  if (holds?.has("approval") === true) return { code: "RemovalUnapproved" };
   // A child that only ever ran in observe mode owns no objects, so its state may be deleted.
-  const hasMembers = (lookup.running(child.name)?.cache.orphans.size ?? 1) > 0;
+  const hasMembers = cache?.orphans.size !== 0;
   const isObserving = parent?.isRemoved !== true && (mode === "observe" || mode === "off");
   return isObserving && hasMembers ? { code: "AncestorMode", stack: name, name: mode } : undefined;
 }

@@ -16,7 +16,7 @@ import type { StackErrors } from "../runtime/errors.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 
 /** What a stack's last complete plan says about its orphans. */

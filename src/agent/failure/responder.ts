@@ -183,6 +183,7 @@ export class FailureResponder {
 
   stop(): void {
     this.#timer.stop();
+    this.#deps.registry.passListeners.delete(this.#onOtherPass);
     this.#revertPublisher?.stop();
   }
 
@@ -202,12 +203,26 @@ export class FailureResponder {
       .flatMap(({ ownStatus }) => listAwaitedDependents(ownStatus));
   }
 
+  /** A stack that is starting, or does not run here, is not known to have ended its rollback. */
+  get #hasFollowedRollbackEnded(): boolean {
+    const { registry, state } = this.#deps;
+    const { pin } = registry.recordOf(state.current?.content.rollback?.follows ?? "") ?? {};
+    return pin !== undefined && pin.rollback === undefined;
+  }
+
+  readonly #onOtherPass = (name: string): void => {
+    const { queue, state } = this.#deps;
+    const isFollowed = name === state.current?.content.rollback?.follows;
+    if (isFollowed && this.#hasFollowedRollbackEnded) queue.requestPass();
+  };
+
   /** The stack's own change was not at fault, so it may be rolled back again. Its gates hold it meanwhile. */
   async #endFollowingRollback(): Promise<void> {
     const { queue, registry, state } = this.#deps;
-    const { pin } = registry.recordOf(state.current?.content.rollback?.follows ?? "") ?? {};
-    // A stack that is starting, or does not run here, is not known to have ended its rollback.
-    if (pin === undefined || pin.rollback !== undefined) return;
+    if (state.current?.content.rollback?.follows === undefined) {
+      registry.passListeners.delete(this.#onOtherPass);
+    } else registry.passListeners.add(this.#onOtherPass);
+    if (!this.#hasFollowedRollbackEnded) return;
     const isWritten = await state.write(({ failure, rollback }) =>
       rollback?.follows !== undefined
         ? { rollback: undefined, failure: updateFailure(failure, NO_FAILURE) }
@@ -316,7 +331,7 @@ export class FailureResponder {
     const { holds, setup } = this.#deps;
     const { onFailure, mode } = setup.config;
     if (onFailure?.rollback !== true) return "onFailure.rollback is off";
-    if (holds.suspension !== undefined) return "the stack is suspended";
+    if (holds.isPaused) return "the stack is suspended";
     if (holds.has("approval")) return "the stack is synced manually";
     if (mode === "observe" || mode === "off") return `the stack's mode is ${mode}`;
     return status.hotfixes?.some(({ inGit }) => !inGit) ? "a hot-fix is active" : undefined;

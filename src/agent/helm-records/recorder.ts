@@ -30,7 +30,7 @@ import {
   recordNameOf,
 } from "../source/release/helm-storage.ts";
 import type { StateStore } from "../state/store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import { type AdoptionDeps, adoptRevivedObjects } from "./adoption.ts";
 import { hasObjects, selectReleaseObjects } from "./content.ts";

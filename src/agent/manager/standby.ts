@@ -128,7 +128,7 @@ export class Standby {
     const [tip] = /"tip":"\w*"/.exec(status) ?? [];
     await this.#visited.load(
       config,
-      [revision, release, rollback, newestRollout, tip].join(),
+      JSON.stringify([revision, release, rollback, newestRollout, tip]),
       detail,
     );
     return this.#visited.get(name);

@@ -16,7 +16,7 @@ import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ParentRecord } from "../children/parent-record.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { RolloutRegistry } from "./child-rollouts.ts";
 

@@ -11,7 +11,7 @@ import { currentStatusOf } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { RegisteredStack, StackRegistry } from "../stacks/registry.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { Recorder } from "./recorder.ts";

@@ -36,7 +36,7 @@ import { withObserved } from "../../core/state/rollback/tree-history.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
 import type { ObjectStatus, StackStatus } from "../../core/state/status/status-document.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import { type ObserverDeps, RolloutObserver } from "./rollout-observer.ts";

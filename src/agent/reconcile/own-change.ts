@@ -24,7 +24,9 @@ export function findLastOwnChange(
   const { changes, desired } = source;
   if (!declaresChildren(config) || desired === undefined) return previous;
   const running = changes.log ? listChangesUpTo(changes.log, desired.revision) : [];
-  const { commit = desired.revision, content } = findOwnChange(running, config.name) ?? {};
+  // The log may have dropped that change, which must not make each later commit one.
+  const unlogged = { commit: running.length === 0 ? desired.revision : "", content: "" };
+  const { commit, content } = findOwnChange(running, config.name) ?? unlogged;
   // A rejected declaration belongs to no child, so it counts as part of the parent.
   const { isComplete, rejected } = tree.children.get(config.name) ?? {};
   const text = JSON.stringify([commit, content, isComplete === false && rejected]);

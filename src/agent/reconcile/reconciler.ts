@@ -421,6 +421,7 @@ export class Reconciler {
     const needsRequeue =
       execution.needsRequeue ||
       haveWindowsClosed() ||
+      this.planning.otherAgent.hasChangedSincePlan ||
       execution.plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasManualSyncEnded =
       mayWrite &&
@@ -493,7 +494,7 @@ export class Reconciler {
       () =>
         mayWrite &&
         this.setup.term?.isValid === true &&
-        !planning.otherAgent.hasStartedSincePlan &&
+        !planning.otherAgent.hasChangedSincePlan &&
         !hotfixes.hasNewRequest &&
         !run.haveWindowsClosed(),
     );

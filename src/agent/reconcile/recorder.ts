@@ -22,7 +22,7 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { StateChange, StateStore } from "../state/store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 import type { AppliedPass, RolloutReaders } from "./readers.ts";

@@ -66,7 +66,7 @@ import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { Execution } from "../apply/executor.ts";
 import { locationOf } from "../source/revision.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "../target/holds/list.ts";
+import type { StackHolds } from "../target/holds/list.ts";
 import type { SourceTracker } from "../target/tracker.ts";
 import { listChildRollouts } from "./child-rollouts.ts";
 import { ChildrenOnlyRecorder } from "./children-only-recorder.ts";
@@ -303,7 +303,7 @@ export class RolloutRecorder {
   async judge(planned: PlannedPass, execution: Execution, status: StackStatus): Promise<void> {
     const { holds, queue, setup, source, state } = this.#deps;
     await this.#childrenOnly.update(() => this.children);
-    const isPaused = (holds.suspension ?? state.refusedStack ?? status.otherAgent) !== undefined;
+    const isPaused = holds.isPaused || (state.refusedStack ?? status.otherAgent) !== undefined;
     const isCurrent = state.current !== undefined && source.isCurrent(status.revision);
     if (!this.#observed.hasWork(planned)) this.#observed.stop();
     // Another tool goes on releasing while Lockstep's own work is paused.

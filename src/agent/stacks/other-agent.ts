@@ -68,9 +68,9 @@ export class OtherAgent {
     return this.#status;
   }
 
-  /** Whether the other agent has started during this pass. If so, the plan must not be executed. */
-  get hasStartedSincePlan(): boolean {
-    return this.#status === undefined && this.#computeStatus() !== undefined;
+  /** Whether the pass has planned with another status than the present one. If so, its plan must not be executed. */
+  get hasChangedSincePlan(): boolean {
+    return !dequal(this.#computeStatus(), this.#status);
   }
 
   /** For a preview: plans from now on as after a switch, in mode `enforce` and whether or not the tool runs. */

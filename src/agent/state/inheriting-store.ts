@@ -199,21 +199,10 @@ export class InheritingStateStore extends StateStore {
       .publishState({ content, rollouts: this.rolloutsOf(content) });
     if (previous === content) return;
     if (!this.#mayBeInherited(previous, content)) return;
-    const [before, now] = [previous, content].map((each) =>
-      JSON.stringify([
-        each?.suspension,
-        each?.requestedSync,
-        each?.approvedContent,
-        each?.requestedPrune,
-        each?.upgrade?.syncs ?? 0,
-        each?.heldDeclarations?.unapproved ?? [],
-        [...(each?.switched ?? [])],
-        each?.keptBecause,
-        config.parent?.isRemoved ? each?.rollback : Boolean(each?.rollback),
-        each?.keptRollbacks,
-      ]),
-    );
-    if (previous === undefined || before !== now) this.#requeueHeirs();
+    const isRemoved = config.parent?.isRemoved === true;
+    const isSame =
+      previous && describeInherited(previous, isRemoved) === describeInherited(content, isRemoved);
+    if (!isSame) this.#requeueHeirs();
   }
 
   #requeueHeirs(): void {
@@ -351,4 +340,20 @@ export class InheritingStateStore extends StateStore {
     const rollouts = parseRollouts(content.rollouts);
     this.#fetchedAncestorStates.set(name, { content, rollouts, atMs });
   }
+}
+
+/** The part of a state that other stacks inherit, for comparing. */
+function describeInherited(state: StoredState, isRemoved: boolean): string {
+  return JSON.stringify([
+    state.suspension,
+    state.requestedSync,
+    state.approvedContent,
+    state.requestedPrune,
+    state.upgrade?.syncs ?? 0,
+    state.heldDeclarations?.unapproved ?? [],
+    [...(state.switched ?? [])],
+    state.keptBecause,
+    isRemoved ? state.rollback : Boolean(state.rollback),
+    state.keptRollbacks,
+  ]);
 }

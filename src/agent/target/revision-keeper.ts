@@ -20,7 +20,7 @@ import { type StackInputs, settingsOf } from "../source/inputs.ts";
 import type { LoadedRevision } from "../source/revision.ts";
 import type { RevisionLoader } from "../source/revision-loader.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { StackHolds } from "./holds/list.ts";
+import type { StackHolds } from "./holds/list.ts";
 
 interface Deps {
   readonly store: RevisionStore<Inputs>;
@@ -77,14 +77,8 @@ export class RevisionKeeper {
     const held = [...this.#findHeld(plan.objects), ...this.#trackSlowWrites(plan)];
     this.#commits.update(plan);
     const counts = [held.length, this.#commits.changeCount];
-    const key = [
-      revision,
-      recordedCommit,
-      rollouts,
-      rollback && rollbackKeyOf(rollback),
-      values,
-      ...counts,
-    ];
+    const rollbackKey = rollback && rollbackKeyOf(rollback);
+    const key = [revision, recordedCommit, rollouts, rollbackKey, values, ...counts];
     const isDue = rendered.size > 0 || store.isRetryDue || (this.#wasUrgent && !isUrgent);
     if (haveSameItems(key, this.#savedKey) && !isDue) return;
     const stored = await this.#toStored(revision);
@@ -101,12 +95,11 @@ export class RevisionKeeper {
       ancestorHistories: config.parent?.sharesCommit === true ? state.ancestorHistories : [],
       targetsMax: config.history.revisions,
     });
-    const declaring = state.current?.content.heldDeclarations;
     await store.save(stored, {
       appliedAt: (each) => this.#commits.get(each) ?? commit,
       snapshotCommits: () => this.#commits.snapshot(commit),
       held,
-      targets: declaring ? [...targets, { ...declaring, inputsId: declaring.inputs }] : targets,
+      targets: [...targets, ...this.#listDeclaring()],
       keptContent: holds.upgrade.hold?.content,
       values,
       isUrgent,
@@ -115,6 +108,12 @@ export class RevisionKeeper {
     this.#movedCommits = await this.#listMovedCommits(revision);
     this.#savedKey = key;
     this.#wasUrgent = isUrgent;
+  }
+
+  /** The revision whose declarations the children keep, if there is one. */
+  #listDeclaring(): RevisionUse["targets"] {
+    const held = this.#deps.state.current?.content.heldDeclarations;
+    return held ? [{ ...held, inputsId: held.inputs }] : [];
   }
 
   /** A slow write may still give its object the manifest of a revision that has been replaced. */

@@ -19,7 +19,7 @@ import type { StackHold } from "../../core/target/holds.ts";
 import { findHold, findPin } from "../../core/target/holds.ts";
 import { activeOf, chooseTarget, type Target } from "../../core/target/target.ts";
 import { type ChangeFamily, ChangeTracker } from "../changes/tracker.ts";
-import { UnchangedCommits } from "../changes/unchanged-commits.ts";
+import type { UnchangedCommits } from "../changes/unchanged-commits.ts";
 import { KeptValueStore } from "../revisions/kept-values.ts";
 import { RevisionStore } from "../revisions/store.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -533,8 +533,9 @@ export class SourceTracker {
     const { config, ports } = this.#setup;
     const { at, cause } = pin ?? {};
     const failure = this.#loadFailure;
-    if (failure && isSameRevision(failure.at, at) && ports.clock.now() < failure.untilMs)
+    if (failure && isSameRevision(failure.at, at) && ports.clock.now() < failure.untilMs) {
       return undefined;
+    }
     this.#loadFailure = undefined;
     try {
       const known = mayReuse && isSameRevision(this.#pin?.at, at) ? this.#facts.pinned : undefined;

@@ -151,7 +151,7 @@ export function runFakeManager(
     await clock.advance(waitMs);
     await runEnded;
   }
-  // The script that records the writes of a simulation is no test.
+  // oxlint-disable-next-line node/no-process-env -- the script that records the writes of a simulation is no test
   if (process.env["VITEST"]) onTestFinished(async () => stop());
 
   /** Sets the configured stacks. With `selected`, only the stacks with those names run. */

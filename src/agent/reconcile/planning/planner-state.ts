@@ -357,6 +357,8 @@ export class PlannerState {
     const [{ ports }, { target }] = [this.#setup, this.#deps.source];
     const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
+    // The top-level stack may have restarted since the last read, and its state has the record of a switch.
+    await state.read();
     const rules = await this.otherAgent.beginPass();
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     await this.#deps.source.readGeneratedState();

@@ -1,16 +1,16 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
-import { WindowCalendar } from "../../../core/config/windows/calendar.ts";
+import type { WindowCalendar } from "../../../core/config/windows/calendar.ts";
 import type { PinForChildren } from "../../../core/target/facts.ts";
 import type { Target } from "../../../core/target/target.ts";
-import { UnchangedCommits } from "../../changes/unchanged-commits.ts";
+import type { UnchangedCommits } from "../../changes/unchanged-commits.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
-import { WorkQueue } from "../../runtime/work-queue.ts";
-import { Comparer } from "../../source/comparer.ts";
-import { StackInputs } from "../../source/inputs.ts";
+import type { WorkQueue } from "../../runtime/work-queue.ts";
+import type { Comparer } from "../../source/comparer.ts";
+import type { StackInputs } from "../../source/inputs.ts";
 import type { LoadedRevision } from "../../source/revision.ts";
-import { RevisionLoader } from "../../source/revision-loader.ts";
-import { RevisionRestorer } from "../../source/revision-restorer.ts";
-import { InheritingStateStore } from "../../state/inheriting-store.ts";
+import type { RevisionLoader } from "../../source/revision-loader.ts";
+import type { RevisionRestorer } from "../../source/revision-restorer.ts";
+import type { InheritingStateStore } from "../../state/inheriting-store.ts";
 /** What a stack's holds know of its parent and its children. */
 export interface FamilyLink {
   /** The pin that came with the stack's commit and declaration. */

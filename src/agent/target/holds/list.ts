@@ -53,6 +53,11 @@ export class StackHolds {
     return findSuspension(this.#context)?.suspension;
   }
 
+  /** Whether a rollout cannot go on, and so is not judged. One that was approved is judged while the next one waits. */
+  get isPaused(): boolean {
+    return findAllowedWrites(this.list.filter(({ cause }) => cause !== "approval")) === "none";
+  }
+
   get allowsReverts(): boolean {
     return findAllowedWrites(this.list) !== "none";
   }

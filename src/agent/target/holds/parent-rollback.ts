@@ -36,8 +36,9 @@ export class ParentRollbackFollower {
   /** The parent's rollback, until this child has stored its answer. */
   get openRequest(): ParentRollback | undefined {
     const { request } = this.#context.parentPin() ?? {};
-    if (request === undefined || this.#context.setup.config.parent?.isRemoved === true)
+    if (request === undefined || this.#context.setup.config.parent?.isRemoved === true) {
       return undefined;
+    }
     const answered = this.#context.state.current?.content.answeredRollback;
     return answered === keyOf(request) ? undefined : request;
   }

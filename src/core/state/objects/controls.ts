@@ -43,7 +43,8 @@ export function formatControls(state: Controls): string {
 
 export function parseControls(text: string): Controls | undefined {
   const copy = text === "" ? undefined : controlsSchema.safeParse(parseJson(text)).data;
-  return copy && { ...copy, rollback: parseRollback(copy.rollback) };
+  const { rollback, ...others } = copy ?? {};
+  return copy && { ...others, ...(rollback && { rollback: parseRollback(rollback) }) };
 }
 
 export function controlsTextOf(lease: JsonObject): string {

@@ -7,7 +7,7 @@ import { type JsonObject, textAt } from "../../model/object/json.ts";
  * - `tolerated`: the readable parts are used. Losing the rest changes no object by mistake.
  * - Otherwise the stack stops until the key is repaired or removed.
  */
-export type Damage =
+type Damage =
   | "tolerated"
   | {
       readonly key: string;

@@ -236,7 +236,7 @@ function describeErrors({ refusals }: StackStatus): readonly string[] {
   return refusals
     .map(({ code, message }) => {
       if (message.startsWith("the drift report is queued: ")) return `report ${code}`;
-      return /^cannot update (the )?pull request( \d+)?: /.test(message)
+      return /^cannot (?:update|look for) (?:a drift )?pull request(?: \d+)?: /.test(message)
         ? `request ${code}`
         : `source ${code}`;
     })

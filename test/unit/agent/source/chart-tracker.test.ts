@@ -297,7 +297,8 @@ test("previews and other stacks see the applied version, without asking the repo
   const merge = { head, sourceAt: () => source };
   const moved = { manifests: new Map(), placeholders: [] };
   const { review } = await planner.plan(merge, await planner.render(merge), { moved });
-  expect(JSON.stringify(review)).toContain("added");
-  expect(JSON.stringify(review)).not.toContain("settings");
+  const shown = JSON.stringify({ ...review, plan: undefined });
+  expect(shown).toContain("added");
+  expect(shown).not.toContain("settings");
   expect(registry.checkCount).toBe(1);
 });

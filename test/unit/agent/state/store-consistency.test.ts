@@ -168,7 +168,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
   test("stays while the stack is suspended", async () => {
     const fake = await openRenamed((live) => live);
     await suspendStack(fake.reconciler, { reason: "look", until: "" });
-    await fake.reconciler.state.deleteEarlierStates(() => true);
+    await fake.reconciler.state.deleteEarlierStates(() => fake.reconciler.holds.allowsWrites);
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`, `apply ${COPY}`]);
   });
 });

@@ -39,7 +39,7 @@ test("plan does not mention a closed window that the commit overrides", async ()
 
 test("in a closed window, resume says that the stack stays at the earlier commit", async () => {
   const fake = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
-  const rollback = JSON.stringify({ to: "aaa", from: "bbb", since: "", reason: "" });
+  const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
   await fake.reconciler.state.write(() => ({ rollback }));
   const { stdout } = await runFakeCommand(fake, "resume shop", FREEZE);
   expect(stdout).toContain(

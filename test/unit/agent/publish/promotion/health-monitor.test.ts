@@ -27,7 +27,9 @@ function setUp({ isWebLocal = true, isRestored = true } = {}) {
     passListeners: new Set(),
     children: { hasRendered: () => true },
   };
-  const otherStacks = { readStatus: async () => ({ status: web.status, ...web.rollouts }) };
+  const otherStacks = {
+    records: { read: async () => ({ status: web.status, rollouts: web.rollouts.records }) },
+  };
   let nowMs = 0;
   const clock = { now: () => nowMs, after: () => () => undefined };
   const setup = {
