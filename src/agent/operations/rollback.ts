@@ -131,14 +131,41 @@ function mayBeWatched({ watch }: StackStatus): boolean {
   return watch !== undefined && watch.state !== "unwatched";
 }
 
-/** A stack that makes no more progress may be done, or may only show a child's outdated state. */
 async function withUnfinishedDescendants(
   stack: Reconciler,
   { outcome, status }: Omit<RollbackProgress, "descendantStatuses">,
 ): Promise<RollbackProgress> {
-  if (outcome !== "failed") return { outcome, status, descendantStatuses: [] };
+  const isPartial = outcome === "rolled-back" && status.rollout !== "complete";
+  if (outcome !== "failed" && !isPartial) return { outcome, status, descendantStatuses: [] };
+  const unfinished = await readUnfinished(stack, status.children?.notInSync ?? []);
+  // A suspended child holds no rollout of its parent, but it has not gone back.
+  const suspended = unfinished.flatMap(({ child }) => (awaitsResume(child, status) ? child : []));
+  if (suspended.length === 0) {
+    return isPartial
+      ? { outcome, status, descendantStatuses: [] }
+      : assessStandstill(stack, status, unfinished);
+  }
+  return { outcome: "suspended", status, descendantStatuses: suspended.slice(0, DESCENDANTS_MAX) };
+}
+
+function awaitsResume({ objects, rollback, suspended }: StackStatus, parent: StackStatus): boolean {
+  const isSuspended = suspended !== undefined && suspended.manual !== true;
+  const isFollowing = rollback?.since === parent.rollback?.since;
+  return isSuspended && isFollowing && objects.some(({ phase }) => phase === "Pending");
+}
+
+interface Unfinished {
+  readonly child: StackStatus;
+  readonly isBack: boolean;
+}
+
+/** A stack that makes no more progress may be done, or may only show a child's outdated state. */
+function assessStandstill(
+  stack: Reconciler,
+  status: StackStatus,
+  unfinished: readonly Unfinished[],
+): RollbackProgress {
   const { notInSync, inSync, total } = status.children ?? { notInSync: [], inSync: 0, total: 0 };
-  const unfinished = await readUnfinished(stack, notInSync);
   const descendantStatuses = unfinished.slice(0, DESCENDANTS_MAX).map(({ child }) => child);
   const [newest] = stack.state.rollouts;
   const areChildrenBack =
@@ -155,13 +182,13 @@ async function withUnfinishedDescendants(
   );
   // A child may store its status later than its parent does.
   const isStale = notInSync.length > 0 && unfinished.length === 0 && !newest?.end;
-  return { outcome: isAdvancing || isStale ? "in-progress" : outcome, status, descendantStatuses };
+  return { outcome: isAdvancing || isStale ? "in-progress" : "failed", status, descendantStatuses };
 }
 
 async function readUnfinished(
   { setup }: Reconciler,
   notInSync: NonNullable<StackStatus["children"]>["notInSync"],
-): Promise<readonly { readonly child: StackStatus; readonly isBack: boolean }[]> {
+): Promise<readonly Unfinished[]> {
   // `below` names a child's descendants that are not in sync.
   const refs = notInSync
     .flatMap(({ name, below = [] }) => [name, ...below])

@@ -300,6 +300,10 @@ function explainOutcome(document: RollbackDocument): string {
     case "no-agent":
       return `${subject} is stored, but no agent is running; start one, or run "lockstep sync --stack ${name}"`;
     case "suspended": {
+      const children = stacks.slice(1).map((each) => each.name);
+      if (children.length > 0) {
+        return `${subject} is not complete, because of the suspension of ${listText(children, OBSTACLES_SHOWN_MAX)}; "lockstep resume <stack>" lets a stack go back`;
+      }
       const { reason = "" } = stacks[0]?.suspended ?? {};
       return `${subject} is stored, but the stack is suspended${reason === "" ? "" : ` (${reason})`}; "lockstep resume" ends the suspension and lets it begin`;
     }

@@ -5,9 +5,10 @@ import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { stateText } from "../../../support/agent/pins.ts";
-import { withStatus } from "../../../support/agent/server-side-apply.ts";
+import { editObject, withStatus } from "../../../support/agent/server-side-apply.ts";
 import { rollOut, workload } from "../../../support/agent/workload-parent.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const CLAIMS = '"volumeClaimTemplates": [{ "metadata": { "name": "data" } }], "replicas"';
 const CHILDREN = { folders: ["/apps/*"] };
@@ -110,6 +111,18 @@ test.for([false, true])(
     });
   },
 );
+
+test("a parent's rollback is not complete while a child that must go back is suspended", async () => {
+  const { fake, release, run } = await runShop(true);
+  await release({ db: "1.0.0", web: "1.0.0" }, { db: "2.0.0", web: "2.0.0" });
+  const state = fake.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-db")) ?? {};
+  const data = { suspendedSince: "2026-01-01T00:00:00Z" };
+  fake.cluster.put(editObject(state, "kubectl-edit", { data }));
+  expect(await run("rollback shop")).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("is not complete, because of the suspension of db;"),
+  });
+});
 
 test("a rollback whose own workload does not come back has failed", async () => {
   const { release, run, takeDown } = await runShop(false);
