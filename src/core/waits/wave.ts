@@ -23,6 +23,10 @@ export function checkWave(record: StackRecord, view: StacksView): Wait | undefin
   return { ...wait, have: `it is in an earlier sync wave, and ${wait.have}` };
 }
 
-function isInstalled({ status }: StackRecord): boolean {
-  return status.objects.some(({ appliedRevision }) => appliedRevision !== "");
+/** A removed stack has only orphans left. */
+function isInstalled({ config, status }: StackRecord): boolean {
+  return (
+    config.parent?.isRemoved === true ||
+    status.objects.some(({ appliedRevision }) => appliedRevision !== "")
+  );
 }

@@ -50,3 +50,15 @@ test.each([
   };
   expect(findWait({ kind, to: db, waitedMs }, view)?.reason).toBe(reason);
 });
+
+test.each([
+  ["is not installed yet", false, "Refused"],
+  ["is being removed", true, undefined],
+])("a broken earlier wave and a stack that %s", (_, isRemoved, reason) => {
+  const [app, db] = [stack("app", "argocd"), stack("db", "argocd")];
+  const own = recordOfStatus({ ...app, parent: { ...app.parent, isRemoved } }, "here");
+  const record = recordOfStatus(db, "here");
+  const broken = { ...record, status: { ...record.status, problems: [{ where: "", what: "" }] } };
+  const view = { own, stacks: new StackSet([app, db]), recordOf, readRollout: () => broken };
+  expect(findWait({ kind: "wave", to: db }, view)?.reason).toBe(reason);
+});
