@@ -20,6 +20,8 @@ export function authorOf(record: RolloutRecord): string {
 export function warnOfUndoneRollout(records: readonly RolloutRecord[]): string {
   const undone = records.find(({ trigger }) => trigger !== "rollback");
   if (undone === undefined || undone === records[0]) return "";
+  // A parent's rollback may have taken back only a commit that still waited here.
+  if (undone.content !== undefined && undone.content === records[0]?.content) return "";
   const why = undone.cause === undefined ? "" : ` It failed: ${undone.cause}`;
   return `${nameRollout(undone)} was rolled back. Unless a later commit fixes it, an approval deploys its fault again.${why}`;
 }

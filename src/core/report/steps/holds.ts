@@ -158,7 +158,11 @@ function adviseOnRange({ objects }: StackStatus): NoteParts | undefined {
     : undefined;
 }
 
-function adviseOnPrune({ orphans }: StackStatus): NoteParts | undefined {
+function adviseOnPrune({ name, orphans }: StackStatus): NoteParts | undefined {
+  const [dependent] = orphans.flatMap(({ why }) => (why?.code === "DependentStack" ? why : []));
+  if (dependent !== undefined) {
+    return [`remove ${name} from dependsOn of stack ${dependent.stack}, or declare it again`];
+  }
   return orphans.some(({ confirm }) => confirm !== undefined)
     ? ["if the prune is a mistake, revert the commit that caused it"]
     : undefined;

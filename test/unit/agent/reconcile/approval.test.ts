@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { assessPromotionHealth } from "../../../../src/core/release/promotion/obstacles.ts";
 import { toReportedStack } from "../../../../src/core/release/promotion/status-entries.ts";
+import { warnOfUndoneRollout } from "../../../../src/core/report/messages/rollouts.ts";
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { assess } from "../../../../src/core/state/verdict/assessment.ts";
 import { child } from "../../../support/agent/child-removal.ts";
@@ -9,6 +10,7 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { actOnPage } from "../../../support/cli/page-actions.ts";
+import { rolloutRecords } from "../../../support/rollout/records.ts";
 
 const MANUAL = { apply: { manual: true } };
 const OTHER_CHANGE = { "other/a.yaml": configMapText("other", "2") };
@@ -158,6 +160,11 @@ test("the first approval after a rollback warns that it may deploy the fault aga
   await agent.push(webFiles("4"));
   await agent.wait();
   expect((await agent.sync()).message).toMatch(/^warning: \w{7} was rolled back\. /m);
+});
+
+test("a rollback that undid nothing in the stack gives its next approval no warning", () => {
+  const good = { ...rolloutRecords(1)[0], content: "a" };
+  expect(warnOfUndoneRollout([{ ...good, trigger: "rollback" }, good])).toBe("");
 });
 
 describe("an approval", () => {

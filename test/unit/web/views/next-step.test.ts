@@ -88,6 +88,20 @@ test.each<readonly [string, Partial<StackStatus>, RegExp]>([
     /^This stack continues once stack db/,
   ],
   ["is rolled back", { rollback: ROLLBACK }, /^Push a fix/],
+  [
+    "is removed, but still in a dependsOn",
+    {
+      orphans: [
+        {
+          id: "ConfigMap/shop/a",
+          action: "keep",
+          reason: "",
+          why: { code: "DependentStack", stack: "web" },
+        },
+      ],
+    },
+    /^Remove shop from dependsOn of stack web/,
+  ],
   ["waits for approval", APPROVAL, /^To approve the changes/],
   ["crashes, and waits for approval", { ...APPROVAL, ...CRASH }, /rollback shop\. To approve/],
   ["waits for a window", { window: WINDOW }, /^Nothing to do yet: the change is deployed$/],
