@@ -420,8 +420,7 @@ export class Reconciler {
 
     const needsRequeue =
       execution.needsRequeue ||
-      haveWindowsClosed() ||
-      this.planning.otherAgent.hasChangedSincePlan ||
+      this.#haveHoldsChanged(run) ||
       execution.plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
     const hasManualSyncEnded =
       mayWrite &&
@@ -438,6 +437,11 @@ export class Reconciler {
       requeueAtMs: this.#nextRequeueAtMs(execution.plan.requeueAtMs, planned.snapshot.nowMs),
       waits: this.#dependencies.describeWaits(execution.plan, planned.snapshot),
     };
+  }
+
+  /** Whether a window has closed, or another tool has started or stopped, since the pass began. */
+  #haveHoldsChanged({ haveWindowsClosed }: PassRun): boolean {
+    return haveWindowsClosed() || this.planning.otherAgent.hasChangedSincePlan;
   }
 
   async #readState(isPreview: boolean): Promise<void> {
@@ -494,9 +498,8 @@ export class Reconciler {
       () =>
         mayWrite &&
         this.setup.term?.isValid === true &&
-        !planning.otherAgent.hasChangedSincePlan &&
         !hotfixes.hasNewRequest &&
-        !run.haveWindowsClosed(),
+        !this.#haveHoldsChanged(run),
     );
     const execution = isPreview ? { ...rawExecution, results: new Map() } : rawExecution;
     errors.clear("cluster");

@@ -349,6 +349,12 @@ export class PlannerState {
     await this.#deps.otherStacks.closeOutdated();
   }
 
+  async #readRules(): Promise<Snapshot["rules"]> {
+    // The top-level stack may have restarted since the last read, and its state has the record of a switch.
+    await this.#deps.state.read();
+    return this.otherAgent.beginPass();
+  }
+
   async #observe(
     active: ActiveRevision,
     options: PlanOptions,
@@ -357,9 +363,7 @@ export class PlannerState {
     const [{ ports }, { target }] = [this.#setup, this.#deps.source];
     const { isRollback, mayPrune } = target;
     const path = this.#sourcePath;
-    // The top-level stack may have restarted since the last read, and its state has the record of a switch.
-    await state.read();
-    const rules = await this.otherAgent.beginPass();
+    const rules = await this.#readRules();
     await this.#forgetOtherStacksIfOutdated(active.desired.revision);
     await this.#deps.source.readGeneratedState();
     const ownDesired = await this.#deps.dependencies.overrides.apply(active.desired);
