@@ -27,8 +27,11 @@ export interface Search {
   readonly isDecidedByRender: boolean;
   /** Finds the commits that changed the stack's declaration. It gets those of the range, newest first. */
   readonly findDeclaring: (range: readonly CommitSummary[]) => readonly CommitSummary[];
-  /** `undefined` if the commit cannot be rendered for now. */
-  readonly render: (commit: string) => Promise<RenderOutcome | undefined>;
+  /**
+   * @param isRedeclared Whether the stack may have had another declaration there.
+   * @returns `undefined` if the commit cannot be rendered for now.
+   */
+  readonly render: (commit: string, isRedeclared: boolean) => Promise<RenderOutcome | undefined>;
   readonly mask: (text: string) => string;
 }
 
@@ -46,7 +49,7 @@ interface Findings {
   /** Newest first. */
   range?: readonly RangeCommit[] | undefined;
   declaring: readonly CommitSummary[];
-  /** Those of the newest commits that touch the stack's own files. */
+  /** Those of the newest commits that touch the stack's own files or declaration. */
   readonly outcomes: RenderOutcome[];
 }
 
@@ -77,9 +80,10 @@ export async function searchSteps(
         }));
     if (found.range === undefined) return;
     found.declaring = search.findDeclaring(found.range);
-    const own = found.declaring.length > 0 ? [] : found.range.filter((each) => each.isOwn);
-    for (const { commit } of own.slice(1, COMMITS_MAX)) {
-      const earlier = signal.aborted ? undefined : await search.render(commit);
+    const { inRange, late } = listCandidates(found.range, found.declaring);
+    for (const { commit } of late.length > 0 ? [] : inRange.slice(1, COMMITS_MAX)) {
+      if (signal.aborted) return;
+      const earlier = await search.render(commit, found.declaring.length > 0);
       if (earlier === undefined) return;
       found.outcomes.push(earlier);
     }
@@ -105,29 +109,42 @@ function describeFiles(files: TreeChanges | undefined, search: Search): Touched 
   return { isOwn: !files || search.touchesOwn(files), children: touched.map(([name]) => name) };
 }
 
+/** The commits that may have changed the stack itself. A `late` one declared it before the range began. */
+function listCandidates(
+  range: readonly RangeCommit[],
+  declaring: readonly CommitSummary[],
+): { readonly inRange: readonly RangeCommit[]; readonly late: readonly CommitSummary[] } {
+  return {
+    inRange: range.filter((each) => each.isOwn || isAmong(each, declaring)),
+    late: declaring.filter((each) => !isAmong(each, range)),
+  };
+}
+
+function isAmong({ commit }: CommitSummary, commits: readonly CommitSummary[]): boolean {
+  return commits.some((each) => each.commit === commit);
+}
+
+/** The oldest commit that was rendered shares its step with the candidates before it. */
 function toSteps(
   range: readonly RangeCommit[],
   { declaring, outcomes }: Findings,
-  { base, outcome }: Search,
+  { base }: Search,
 ): readonly ChangeStep[] {
-  const inRange = range.filter(
-    ({ commit, isOwn }) => isOwn || declaring.some((each) => each.commit === commit),
-  );
-  if (declaring.length > 0) {
-    // A stack renders only with its present declaration, so these commits cannot be told apart.
-    const earlier = declaring.filter(({ commit }) => range.every((each) => each.commit !== commit));
-    return toCauses([...inRange, ...earlier]).map((cause) => ({
-      cause,
-      outcome,
-      isDeclaring: true,
-    }));
-  }
-  const rest = inRange.slice(outcomes.length - 1);
-  return range.toReversed().flatMap((each): readonly ChangeStep[] => {
-    const own = { outcome: outcomes[inRange.indexOf(each)], children: each.children };
-    if (rest.length < 2 || each !== rest[0]) return [{ cause: toSummary(each), ...own }];
-    return toCauses(rest).map((cause) => ({ cause: { ...cause, after: base }, ...own }));
+  const { inRange, late } = listCandidates(range, declaring);
+  const oldest = [...inRange, ...late].slice(outcomes.length - 1);
+  const isDeclaring = oldest.some((each) => isAmong(each, declaring));
+  const shared = toCauses(oldest).map((cause) => ({
+    cause: oldest.length > 1 && !isDeclaring ? { ...cause, after: base } : cause,
+    outcome: outcomes.at(-1),
+    isDeclaring,
+  }));
+  const steps = range.toReversed().flatMap((each): readonly ChangeStep[] => {
+    const { children } = each;
+    if (each === oldest[0]) return shared.map((step) => ({ ...step, children }));
+    const outcome = outcomes[inRange.indexOf(each)];
+    return [{ cause: toSummary(each), outcome, children, isDeclaring: isAmong(each, declaring) }];
   });
+  return inRange.length === 0 ? [...shared, ...steps] : steps;
 }
 
 /** One cause for all these commits, if there are any. */

@@ -6,6 +6,7 @@ import {
   type Ancestor,
   findCreation,
   findDeclaring,
+  mapDeclarations,
   matchOwnFiles,
 } from "../../core/changes/declaring.ts";
 import { compareTip, withUnexplained } from "../../core/changes/examined-tip.ts";
@@ -22,6 +23,7 @@ import { type ChangeLog, isRejected, parseChangeLog } from "../../core/changes/l
 import { describeLastChange } from "../../core/changes/status-fields.ts";
 import { readChangeLog } from "../../core/changes/stored-log.ts";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
+import type { StackConfig } from "../../core/config/agent-config.ts";
 import { ClusterError, SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import { describeValidationError } from "../../core/model/base/problem.ts";
@@ -41,6 +43,8 @@ export interface ChangeFamily {
   readonly handedOver: LRUCache<string, Rendered>;
   /** The ancestors whose commits it gets, from its parent on. */
   readonly listAncestors: () => readonly Ancestor[];
+  /** The stack's settings at an earlier commit of its ancestors' last push. */
+  readonly findSettingsAt: (commit: string) => StackConfig | undefined;
   readonly listChildPaths: (declarations: Declarations | undefined) => Search["childPaths"];
   /** A child does not get the commits that leave it alone. This skips them. */
   readonly skipUnrelated: (commit: string) => string;
@@ -50,8 +54,14 @@ export interface ChangeFamily {
 
 export interface EarlierContent {
   readonly readStored: (at: CommitWithInputs) => Promise<RenderedContent | undefined>;
-  /** Without `inputs`, it uses the current ones. `undefined` if the commit cannot be rendered for now. */
-  readonly render: (at: CommitWithInputs) => Promise<RenderedContent | Rejected | undefined>;
+  /**
+   * Without `inputs`, it uses those that `settings` give now.
+   * @returns `undefined` if the commit cannot be rendered for now.
+   */
+  readonly render: (
+    at: CommitWithInputs,
+    settings: StackConfig,
+  ) => Promise<RenderedContent | Rejected | undefined>;
 }
 
 interface Deps extends EarlierContent {
@@ -71,6 +81,8 @@ const NOTHING: Rendered = { id: "", checkout: { desired: { manifests: [] } } };
 export class ChangeTracker {
   /** Absent until a commit has been examined. */
   log: ChangeLog | undefined;
+  /** For a parent: what it declared at each commit of the last push, with which its children render them. */
+  declarationsAt: ReadonlyMap<string, Declarations> | undefined;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
   readonly #serialize = memoize((log: ChangeLog) => JSON.stringify(log));
@@ -162,6 +174,10 @@ export class ChangeTracker {
       ({ outcome }) => outcome && (isRendered(outcome) || outcome.declarations),
     );
     const before = isCompared ? await this.#readValid(log, tip) : undefined;
+    if (steps.length > 0 && declarationsOf(tip.outcome)) {
+      const earlier = (before ?? this.#rendered)?.checkout.declarations;
+      this.declarationsAt = steps.length > 1 ? mapDeclarations(steps, earlier) : undefined;
+    }
     return extendLog(log, {
       tip,
       steps,
@@ -203,7 +219,10 @@ export class ChangeTracker {
       isDecidedByRender: isFromGit && isRendered(outcome),
       findDeclaring: (range) =>
         isFromGit ? [] : findDeclaring(range, recorded, family.listAncestors()),
-      render: async (earlier) => this.#render({ commit: earlier }),
+      render: async (earlier, isRedeclared) => {
+        const settings = isRedeclared ? family.findSettingsAt(earlier) : config;
+        return settings && this.#render({ commit: earlier }, settings);
+      },
       mask,
     });
     return withUnexplained(steps, log, tip);
@@ -219,13 +238,16 @@ export class ChangeTracker {
     return outcome && isRendered(outcome) ? outcome : undefined;
   }
 
-  async #render(at: CommitWithInputs): Promise<RenderOutcome | undefined> {
-    const result = await this.#deps.render(at);
-    return result === undefined || "problems" in result ? result : this.#identify(result);
+  async #render(
+    at: CommitWithInputs,
+    settings = this.#setup.config,
+  ): Promise<RenderOutcome | undefined> {
+    const result = await this.#deps.render(at, settings);
+    return result === undefined || "problems" in result ? result : this.#identify(result, settings);
   }
 
-  #identify(checkout: RenderedContent): Rendered {
-    const { config, ports, workingSet } = this.#setup;
+  #identify(checkout: RenderedContent, config = this.#setup.config): Rendered {
+    const { ports, workingSet } = this.#setup;
     return { id: workingSet.call(contentIdOf, checkout, config, ports.digest), checkout };
   }
 }

@@ -1,6 +1,8 @@
 import { dequal } from "dequal";
+import { LRUCache } from "lru-cache";
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
 import { listConversionWarnings } from "../../core/children/conversion/conversion.ts";
+import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { isLeaf, withLeaf } from "../../core/children/leaves.ts";
 import { withEnvironments } from "../../core/children/settings/environments.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
@@ -59,6 +61,8 @@ import { createUpgradeLink } from "./upgrade-link.ts";
  */
 const PASS_LIMITS = { count: 8, slowMs: 5_000, slowMax: 2_000 };
 
+const EARLIER_TREES_MAX = 20;
+
 /** The child stacks that the parents in this process declare, and the link between each child and its parent. */
 export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
@@ -73,6 +77,8 @@ export class ChildStacks {
   /** A parent summarizes all its children whenever one of them changes. */
   readonly #stateOfStatus = memoize((status: StackStatus) => childStateOf(status.name, status));
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
+  /** By commit. All children that a push redeclares ask for the same ones. */
+  readonly #earlierTrees = new LRUCache<string, StackTree>({ max: EARLIER_TREES_MAX });
   /** A new leaf changes nothing in it. */
   #index = once(() => indexTree(this.#tree));
   /**
@@ -125,11 +131,32 @@ export class ChildStacks {
     if (!configured.some(declaresChildren)) this.close();
     this.#tree = buildStackTree({ ...this.#treeInput, configured, agentNamespace });
     this.#index = once(() => indexTree(this.#tree));
+    this.#earlierTrees.clear();
     this.#onTreeChanged();
     for (const map of [this.#feeds, this.#reportedStates, this.#reportedRollouts]) {
       for (const name of map.keys()) if (!this.#tree.byName.has(name)) map.delete(name);
     }
     return this.#tree.stacks;
+  }
+
+  /** The tree at an earlier commit. A parent for which `declaredBy` has nothing declares what it does now. */
+  treeAt(
+    commit: string,
+    declaredBy: (parent: string) => Declarations | undefined,
+    { agentNamespace }: Pick<StackSetup, "agentNamespace">,
+  ): StackTree {
+    const tree =
+      this.#earlierTrees.get(commit) ??
+      buildStackTree({
+        ...this.#treeInput,
+        agentNamespace,
+        configured: this.#tree.stacks.filter(({ parent }) => parent === undefined),
+        // The shared ones must keep giving the running stacks the same settings.
+        memos: new Memos(),
+        declarationsOf: ({ name }) => declaredBy(name) ?? this.#lookup.recordOf(name).declarations,
+      });
+    this.#earlierTrees.set(commit, tree);
+    return tree;
   }
 
   get #treeInput(): Omit<TreeInput, "agentNamespace" | "configured"> {

@@ -11,6 +11,7 @@ import type {
   PassRecord,
   PassStepRecord,
 } from "../../core/report/page-document.ts";
+import { withParentStatus } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { describeGraph } from "../../core/rollout/graph/document.ts";
 import type { Edge, Graph } from "../../core/rollout/graph/model/edge.ts";
@@ -60,6 +61,12 @@ export class LiveViewStore implements LiveView {
   readonly #calls = new CallView();
   readonly #listeners = new Set<() => void>();
   readonly #toPage = openPageMemo();
+  readonly #withParent = memoize(
+    (status: Masked<StackStatus>, parent: StackStatus, sharesCommit: boolean) => {
+      const corrected = withParentStatus(status, parent, sharesCommit);
+      return corrected === status ? status : this.#agent.mask.apply(corrected);
+    },
+  );
   #views = new Map<string, StackView>();
   #configs: ReadonlyMap<string, StackConfig> = new Map();
 
@@ -79,7 +86,7 @@ export class LiveViewStore implements LiveView {
         each,
         this.#promotions.of(name),
         calls.get(name),
-        this.#isFetchFailingAbove(name),
+        this.#pageStatusOf(name, each),
       ),
     );
     return { cluster: this.#agent.clusterName, stacks };
@@ -161,12 +168,12 @@ export class LiveViewStore implements LiveView {
     }
   }
 
-  #isFetchFailingAbove(name: string): boolean {
+  #pageStatusOf(name: string, { readStatus }: StackView): Masked<StackStatus> {
     const { parent } = this.#configs.get(name) ?? {};
-    if (parent?.sharesCommit !== true) return false;
-    const { refusals = [] } = this.statusOf(parent.name) ?? {};
-    const isFailing = refusals.some(({ service }) => service === "repository");
-    return isFailing || this.#isFetchFailingAbove(parent.name);
+    const above = parent && this.get(parent.name);
+    return parent && above
+      ? this.#withParent(readStatus(), this.#pageStatusOf(parent.name, above), parent.sharesCommit)
+      : readStatus();
   }
 
   #viewOf(config: StackConfig, root: StackConfig): StackView {
@@ -213,7 +220,7 @@ function openPageMemo(): (
   view: StackView,
   promotion: PageStack["promotion"],
   calls: readonly Edge[] | undefined,
-  isFetchFailingAbove: boolean,
+  status: Masked<StackStatus>,
 ) => PageStack {
   const edgesOf = memoize(
     (graph: Graph, calls: readonly Edge[] | undefined) =>
@@ -224,10 +231,9 @@ function openPageMemo(): (
       all: StackView,
       promotion: PageStack["promotion"],
       calls: readonly Edge[] | undefined,
-      isFetchFailingAbove: boolean,
+      status: Masked<StackStatus>,
     ) => {
-      const { graph, readStatus, stack: _, ...view } = all;
-      const status = readStatus();
+      const { graph, readStatus: _, stack: __, ...view } = all;
       // The page keeps a layout for as long as the edges are the same array.
       const edges = graph === undefined ? NO_EDGES : edgesOf(graph, calls);
       // A standby does not know that setting of a child.
@@ -238,7 +244,6 @@ function openPageMemo(): (
         edges,
         ...(promotion && { promotion }),
         ...(isManual && { isManual }),
-        ...(isFetchFailingAbove && { isFetchFailingAbove }),
       };
     },
   );

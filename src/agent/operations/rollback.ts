@@ -1,5 +1,6 @@
 import { AgentError, ClusterError } from "../../core/model/base/errors.ts";
 import type { RollbackDocument } from "../../core/report/documents/rollback-document.ts";
+import { awaitsResume } from "../../core/report/history/children.ts";
 import {
   awaitsOnlyUnchanged,
   listUnreadyIfApplied,
@@ -135,23 +136,11 @@ async function withUnfinishedDescendants(
   stack: Reconciler,
   { outcome, status }: Omit<RollbackProgress, "descendantStatuses">,
 ): Promise<RollbackProgress> {
-  const isPartial = outcome === "rolled-back" && status.rollout !== "complete";
-  if (outcome !== "failed" && !isPartial) return { outcome, status, descendantStatuses: [] };
+  if (outcome !== "failed") return { outcome, status, descendantStatuses: [] };
   const unfinished = await readUnfinished(stack, status.children?.notInSync ?? []);
-  // A suspended child holds no rollout of its parent, but it has not gone back.
-  const suspended = unfinished.flatMap(({ child }) => (awaitsResume(child, status) ? child : []));
-  if (suspended.length === 0) {
-    return isPartial
-      ? { outcome, status, descendantStatuses: [] }
-      : assessStandstill(stack, status, unfinished);
-  }
+  const suspended = unfinished.map(({ child }) => child).filter(awaitsResume);
+  if (suspended.length === 0) return assessStandstill(stack, status, unfinished);
   return { outcome: "suspended", status, descendantStatuses: suspended.slice(0, DESCENDANTS_MAX) };
-}
-
-function awaitsResume({ objects, rollback, suspended }: StackStatus, parent: StackStatus): boolean {
-  const isSuspended = suspended !== undefined && suspended.manual !== true;
-  const isFollowing = rollback?.since === parent.rollback?.since;
-  return isSuspended && isFollowing && objects.some(({ phase }) => phase === "Pending");
 }
 
 interface Unfinished {

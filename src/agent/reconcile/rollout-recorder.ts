@@ -1,5 +1,10 @@
 import { digestDeclarations, mayContainSecret } from "../../core/changes/content.ts";
-import { describeRolloutChange, withChanges } from "../../core/changes/status-fields.ts";
+import { withoutIdleCommits } from "../../core/changes/idle-commits.ts";
+import {
+  describeRolloutChange,
+  type History,
+  withChanges,
+} from "../../core/changes/status-fields.ts";
 import { withSuspects } from "../../core/changes/suspects.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
@@ -177,13 +182,19 @@ export class RolloutRecorder {
   /** Adds the commits that a status names. */
   withChanges(status: StackStatus): StackStatus {
     const { setup, source } = this.#deps;
-    const history = { log: source.changes.log, records: this.records };
+    const history = this.#changeHistory;
     const named = withChanges(status, history, declaresChildren(setup.config));
     return withUndone(
       withSuspects(named, history),
       history.records,
       source.holds.rollback.requested,
     );
+  }
+
+  get #changeHistory(): Required<History> {
+    const { registry, source } = this.#deps;
+    const { log } = source.changes;
+    return { log, records: this.records, logOf: (name) => registry.get(name)?.source.changes.log };
   }
 
   restore(status: StackStatus | undefined): void {
@@ -335,7 +346,7 @@ export class RolloutRecorder {
   ): Promise<Records> {
     // Listing them reads every descendant.
     const listChildren = once(() => this.children);
-    const running = this.#isOvertaken ? [] : records;
+    const running = this.#isOvertaken ? [] : withoutIdleCommits(records, this.#changeHistory);
     const family = { records: advanceFaults(running, observation), listChildren };
     const ending = await this.#assessEnd(family, snapshot, execution, observation);
     const { inSync, total } = this.#deps.currentStatus().children ?? {};
@@ -542,10 +553,7 @@ export class RolloutRecorder {
             };
           });
     const rollback = origin.trigger === "rollback" ? source.target.pin.rollback : undefined;
-    const change = describeRolloutChange(
-      { log: source.changes.log, records: this.records },
-      origin,
-    );
+    const change = describeRolloutChange(this.#changeHistory, origin);
     const { failure } = this.#deps.state.current?.content ?? {};
     const resumed = await findResumedChange(records, origin, source.comparer, failure);
     const details = {

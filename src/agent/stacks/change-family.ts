@@ -1,4 +1,7 @@
-import { pathsInDeclaration } from "../../core/children/declarations/declarations.ts";
+import {
+  type Declarations,
+  pathsInDeclaration,
+} from "../../core/children/declarations/declarations.ts";
 import type { Footprint } from "../../core/manifests/files/footprint.ts";
 import { normalizeFolder } from "../../core/manifests/files/source-tree.ts";
 import type { ChangeFamily } from "../changes/tracker.ts";
@@ -8,7 +11,7 @@ import type { RunningStack } from "../children/running-stack.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 interface Registry {
-  readonly children: Pick<ChildStacks, "feedOf" | "tree">;
+  readonly children: Pick<ChildStacks, "feedOf" | "tree" | "treeAt">;
   readonly commitWalker: ChangeFamily["walker"];
   readonly lastRenders: ChangeFamily["handedOver"];
   get(name: string): Pick<RunningStack, "source"> | undefined;
@@ -25,6 +28,14 @@ export function openChangeFamily(setup: StackSetup, registry: Registry): ChangeF
           ? { child: each.name, log: registry.get(each.parent.name)?.source.changes.log }
           : [],
       ),
+    findSettingsAt(commit) {
+      function declaredBy(stack: string): Declarations | undefined {
+        return registry.get(stack)?.source.changes.declarationsAt?.get(commit);
+      }
+      return parent?.lineage.some(declaredBy)
+        ? registry.children.treeAt(commit, declaredBy, setup).byName.get(name)
+        : undefined;
+    },
     listChildPaths: (declarations) =>
       // After a start, there is no tree until the first commit has been examined.
       new Map(

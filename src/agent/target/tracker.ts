@@ -149,7 +149,7 @@ export class SourceTracker {
     this.#logins = new LoginRetention(setup, { ...deps, inputs });
     this.chart = new ChartTracker(setup, deps);
     this.changes = new ChangeTracker(setup, {
-      ...openEarlierContent({ inputs, loader, renderer }),
+      ...openEarlierContent(setup, { inputs, loader, renderer }),
       state,
       mask: (text) => inputs.secrets.mask(setup.mask.apply(text)),
       family: deps.changeFamily,

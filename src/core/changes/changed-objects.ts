@@ -104,8 +104,8 @@ function describeDeclarations(
   }));
 }
 
-function listErrors({ problems = [], unreadable = [] }: Declarations): readonly string[] {
-  return [...problems, ...unreadable].map(({ what, where }) => `${where} ${what}`);
+function listErrors({ problems = [] }: Declarations): readonly string[] {
+  return problems.map(({ what, where }) => `${where} ${what}`);
 }
 
 function listIds({ children, toolObjects = [] }: Declarations, stack: string): ReadonlySet<string> {

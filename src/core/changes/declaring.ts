@@ -1,4 +1,5 @@
 import { type Declarations, pathsInDeclaration } from "../children/declarations/declarations.ts";
+import { overlayDeclarations } from "../children/declarations/newest-declarations.ts";
 import { hasPlaceholderSettings } from "../children/settings/record.ts";
 import type { StackConfig } from "../config/agent-config.ts";
 import type { TreeChanges } from "../manifests/files/footprint.ts";
@@ -7,7 +8,7 @@ import { once } from "../model/base/memoize.ts";
 import { STACK_PREFIX } from "../state/status/rollout-record.ts";
 import type { CommitSummary } from "../state/status/stack-change.ts";
 import type { Rendered } from "./changed-objects.ts";
-import { declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
+import { type ChangeStep, declarationsOf, isRendered, type RenderOutcome } from "./extension.ts";
 import { type ChangeLog, findDeclared, isMadeBy, type LoggedChange, mayChange } from "./log.ts";
 
 /** An ancestor whose commits a stack gets, and the child that it passes them to. */
@@ -39,6 +40,23 @@ export function findDeclaring(
     if (isNew && !recorded.some((each) => isMadeBy(each, late.commit))) return [late];
   }
   return [];
+}
+
+/** What a parent declared at each commit of a push. Children follow what can be read in an invalid commit. */
+export function mapDeclarations(
+  steps: readonly ChangeStep[],
+  before: Declarations | undefined,
+): ReadonlyMap<string, Declarations> {
+  const byCommit = new Map<string, Declarations>();
+  let current = before;
+  for (const { cause, outcome } of steps) {
+    if (outcome !== undefined) {
+      const own = declarationsOf(outcome);
+      current = isRendered(outcome) ? own : overlayDeclarations(current, own);
+    }
+    if (current !== undefined) byCommit.set(cause.commit, current);
+  }
+  return byCommit;
 }
 
 /** The change of a parent that last added a child, unless its declaration has changed since. */

@@ -148,30 +148,37 @@ function withoutRepeated(
 
 /** `undefined` if the stack itself is as before. */
 function describeEffect(
-  { isDeclaring, outcome }: ChangeStep,
+  step: ChangeStep,
   position: Position,
   { valid }: ChangeLog,
   extension: Extension,
 ): Effect | undefined {
+  const { isDeclaring, outcome } = step;
   if (outcome === undefined) return undefined;
   if (!isRendered(outcome)) return describeRejection(outcome, position, extension);
   const {
     before,
     changes: [newest],
   } = position;
-  const { tip } = extension;
   const content = outcome.id;
   const isRepair = newest === undefined || isRejected(newest);
   const isNew = content !== valid?.content;
   if (before === undefined) return isRepair || isNew ? { content } : undefined;
   const changed = { content, ...describeChangedObjects(before, outcome, extension) };
-  if (changed.objects.length > 0 || isRepair || hasNewGates(outcome, tip, valid)) return changed;
+  if (changed.objects.length > 0 || isRepair || hasNewGates(step, extension, valid)) return changed;
   return isDeclaring && isNew ? { ...changed, only: "settings" } : undefined;
 }
 
-/** Such settings may let the same objects roll out. They count for the last step. */
-function hasNewGates(outcome: Rendered, tip: ExaminedTip, valid: ChangeLog["valid"]): boolean {
-  return outcome === tip.outcome && (valid?.gates ?? tip.gates) !== tip.gates;
+/** Such settings may let the same objects roll out. They count for the last step that may have changed them. */
+function hasNewGates(
+  step: ChangeStep,
+  { steps, tip }: Extension,
+  valid: ChangeLog["valid"],
+): boolean {
+  const last =
+    steps.findLast(({ isDeclaring }) => isDeclaring) ??
+    steps.findLast(({ outcome }) => outcome === tip.outcome);
+  return step === last && isRendered(tip.outcome) && (valid?.gates ?? tip.gates) !== tip.gates;
 }
 
 /** Only a parent shows what it has besides its errors, so only there a commit can be known to leave it alone. */

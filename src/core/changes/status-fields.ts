@@ -7,6 +7,7 @@ import {
   type TrackedChange,
 } from "../state/status/stack-change.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
+import { isIdle, type LogOf } from "./idle-commits.ts";
 import {
   type ChangeLog,
   isRejected,
@@ -22,6 +23,7 @@ type Records = readonly RolloutRecord[];
 export interface History {
   readonly log: ChangeLog | undefined;
   readonly records: Records;
+  readonly logOf?: LogOf;
 }
 
 export function withChanges(status: StackStatus, history: History, isParent: boolean): StackStatus {
@@ -41,28 +43,32 @@ export function withChanges(status: StackStatus, history: History, isParent: boo
 
 /** The commit that last changed a stack up to `at`, and those before it for which no rollout has begun. */
 function findChangeAt(
-  { log, records }: History,
+  { log, logOf, records }: History,
   at: string,
   scope?: "own",
 ): TrackedChange | undefined {
   const changes = log ? listChangesUpTo(log, at) : [];
-  const [newest, ...older] = fromFirstWithError(
+  const candidates = fromFirstWithError(
     changes.filter(
       ({ isInput, only }) => isInput !== true && (scope === undefined || only !== "children"),
     ),
   );
+  function counts(change: LoggedChange): boolean {
+    return log !== undefined && !isIdle(change, log, logOf);
+  }
+  const newest = candidates.find(counts);
   const digest = changes[0]?.content ?? UNRECORDED_ID;
   if (newest === undefined) {
     const recorded = findRecordedChange(records, at);
     return recorded && { ...recorded, through: at, digest };
   }
   const begun = new Set(records.flatMap((each) => [each.commit, changeOf(each).commit]));
-  const all = [newest, ...older];
+  const all = candidates.slice(candidates.indexOf(newest));
   // A force-push may have dropped the commits before one whose history is unknown.
-  const count = older.findIndex(
-    ({ commit }, index) => begun.has(commit) || isUnsearched(all[index]),
-  );
-  const waiting = all.slice(0, count < 0 ? undefined : count + 1);
+  const count = all
+    .slice(1)
+    .findIndex(({ commit }, index) => begun.has(commit) || isUnsearched(all[index]));
+  const waiting = all.slice(0, count < 0 ? undefined : count + 1).filter(counts);
   const earlier = waiting.flatMap((each) => [each, ...(each.others ?? [])]).slice(1);
   const isIncomplete = earlier.length > EARLIER_COMMITS_MAX || waiting.some(({ after }) => after);
   return {

@@ -43,8 +43,6 @@ export interface PageStack extends FollowingStack {
   readonly verbs?: readonly Action[] | undefined;
   /** The namespaces in which the visitor may read logs. An empty name stands for all. */
   readonly logNamespaces?: readonly string[] | undefined;
-  /** Set if an ancestor fetches the stack's commits, and fails to. The stack's own status does not say so. */
-  readonly isFetchFailingAbove?: boolean;
   /** Set with `apply.manual`. */
   readonly isManual?: boolean;
   /** Whether it has stored a rollback, which `resume` ends here even if it follows an ancestor's. */

@@ -133,13 +133,8 @@ function isHeldByParent({ code }: ErrorStatus): boolean {
 }
 
 /** A child that waits for its parent has nothing of its own to fix. */
-function renderParentHold({ isFetchFailingAbove, status }: PageStack): ElementContent {
+function renderParentHold({ status }: PageStack): ElementContent {
   const texts = describeApiErrors(status.refusals.filter(isHeldByParent));
-  if (texts.length === 0 && isFetchFailingAbove === true) {
-    const text =
-      "A stack above this one cannot fetch from Git, so newer commits may be missing. See its page, or ask its team.";
-    return html.ul({ class: "incidents" }, labelledItem("Warning", text));
-  }
   return (
     texts.length > 0 &&
     html.ul(

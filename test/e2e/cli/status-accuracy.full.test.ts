@@ -184,14 +184,16 @@ describeReal("status is either current or marked as stale", () => {
         // An `open` drift is unresolved.
         expect(rolledBackStatus.drift).toMatchObject([{ ...change, action: "open" }]);
         const { differences } = JSON.parse((await workspace.run("drift -o json")).stdout).stacks[0];
-        expect(differences).toMatchObject([{ ...change, open: true }]);
+        // The edit of the first round stays listed, as reverted.
+        const past = Array.from({ length: round }, () => ({ ...change, state: "past" }));
+        expect(differences).toMatchObject([{ ...change, open: true }, ...past]);
         expect(await liveImage()).toBe("web:1.0.0");
         await workspace.run("resume shop");
         const resumedStatus = await workspace.until(
           "the stack is in sync again",
           ({ inSync }) => inSync,
         );
-        expect(resumedStatus.drift).toMatchObject([{ ...change, action: "reverted" }]);
+        expect(resumedStatus.drift[0]).toMatchObject({ ...change, action: "reverted" });
         expect(JSON.stringify(resumedStatus.fights)).not.toContain("lockstep.dev");
         expect(await liveImage()).toBe("web:2.0.0");
       }

@@ -267,9 +267,19 @@ function assessChildWithOwnSource(child: ChildRollout): RolloutProgress {
   return assessChild({ ...child, records: [{ ...newest, trigger: "commit" }] });
 }
 
+/** Whether a suspension keeps a child from going back with an ancestor. */
+export function awaitsResume({ objects, rollback, suspended }: StackStatus): boolean {
+  const isSuspended = suspended !== undefined && suspended.manual !== true;
+  const isFollowing = rollback?.inheritedFrom !== undefined;
+  return isSuspended && isFollowing && objects.some(({ phase }) => phase === "Pending");
+}
+
 function assessChild({ name, state, status, records: [newest] }: ChildRollout): RolloutProgress {
   if (status === undefined) return { isDone: false, held: [] };
-  if (status.suspended !== undefined) return { isDone: true, held: [] };
+  if (awaitsResume(status)) return { isDone: false, held: [STACK_PREFIX + name] };
+  // A suspension holds no rollout of the parent, but it does not clear a failure either.
+  const hasFailed = newest?.outcome === "failed" && newest.commit === status.tip;
+  if (status.suspended !== undefined && !hasFailed) return { isDone: true, held: [] };
   const notAppliedReason = explainNotApplied(status);
   if (notAppliedReason !== undefined) {
     return { isDone: false, cause: `stack ${name}: ${notAppliedReason}`, held: [] };

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { confirmPrune } from "../../../../src/agent/operations/controls.ts";
 import { numberAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -73,10 +74,15 @@ describeReal("Changes while a gate is closed", () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const mark = await auditMark();
-    await stack.commit(elasticFiles(NEW));
+    const commit = await stack.commit(elasticFiles(NEW));
     await fixture.untilApplied("Elasticsearch");
     await rollOut(es);
     await admin().delete(es);
+    await eventually("Elasticsearch is held, because it would start empty", async () => {
+      await stack.pass();
+      return JSON.stringify(stack.reconciler.status).includes("DataLost");
+    });
+    await confirmPrune(stack.reconciler, commit);
     const recreated = await eventually("Elasticsearch is recreated", async () => {
       await stack.pass();
       return admin().find(es);

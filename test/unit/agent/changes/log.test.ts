@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ReleaseRenderer } from "../../../../src/agent/source/release-renderer.ts";
+import { listCommitsOf } from "../../../../src/core/changes/authors.ts";
 import { parseChangeLog } from "../../../../src/core/changes/log.ts";
 import { shortCommit } from "../../../../src/core/model/base/text.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
@@ -16,9 +17,10 @@ function map(stack: string, value: string, name = "x") {
   return { [`clusters/prod/apps/${stack}/${name}.yaml`]: configMapText(name, value) };
 }
 
-async function start() {
-  const files = { ...map("a", "1"), ...map("b", "1") };
-  const agent = await runParent(files, { children: { folders: ["/clusters/prod/apps/*"] } });
+async function start(others = {}) {
+  const files = { ...map("a", "1"), ...map("b", "1"), ...others };
+  const children = { folders: ["/clusters/prod/apps/*"], from: ["lockstep"] };
+  const agent = await runParent(files, { children });
   agent.repository("prod").hasParents = true;
   function readLog(stack: string) {
     const state = agent.cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
@@ -105,6 +107,62 @@ test("a commit and its revert in one push are both recorded", async () => {
   expect(agent.listChanges("a")).toEqual(commits.map((each) => [each, ["ConfigMap/a/x"]]));
   const [revert, change] = agent.readLog("a").map(({ objects }) => objects?.[0]);
   expect(revert?.after).toBe(change?.before);
+});
+
+test.each(["one by one", "together"])(
+  "edits of a child's declaration that are pushed %s each get their own entry",
+  async (way) => {
+    function declare(x: string, y: string) {
+      const { "clusters/prod/c.yaml": text } = child("c", { substitute: { vars: { x, y } } });
+      return { "clusters/prod/c.yaml": text };
+    }
+    const files = {
+      "c/a.yaml": configMapText("x", "v${x}"),
+      "c/w.yaml": configMapText("w", "v${y}"),
+    };
+    const agent = await start({ ...declare("1", "1"), ...files });
+    const commits = [];
+    for (const each of [
+      declare("2", "1"),
+      { "c/z.yaml": configMapText("z", "1") },
+      child("c", { mode: "misspelt" }),
+      declare("2", "2"),
+    ]) {
+      const { "c/a.yaml": _, ...changes } = each;
+      commits.push(way === "one by one" ? await agent.push(changes) : agent.commit(changes));
+    }
+    await agent.clock.advance(10_000);
+    expect(agent.listChanges("c")).toEqual([
+      [commits[0], ["ConfigMap/shop/x"]],
+      [commits[1], ["ConfigMap/shop/z"]],
+      [commits[2], "invalid"],
+      [commits[3], ["ConfigMap/shop/w"]],
+    ]);
+  },
+);
+
+test.each([
+  ["a README in the same child", [{ "clusters/prod/apps/a/README.md": "" }]],
+  ["a README in another child", [{ "clusters/prod/apps/b/README.md": "" }]],
+  ["a change and its revert", [map("b", "2"), map("b", "1")]],
+])("a parent's rollout does not name %s", async (_, idle) => {
+  const agent = await start();
+  function listNamed() {
+    return listCommitsOf(agent.stackOf("prod").rollouts.records[0]).map(({ commit }) => commit);
+  }
+  const withThem = agent.commit(map("a", "2"));
+  for (const each of idle) agent.commit(each);
+  await agent.clock.advance(10_000);
+  expect(listNamed()).toEqual([withThem]);
+  expect(agent.statusOf("prod")?.change?.commit).toBe(withThem);
+  const afterThem = await agent.push(map("a", "3"));
+  expect(listNamed()).toEqual([afterThem]);
+});
+
+test("a file that is ignored, because it is no manifest, is no change", async () => {
+  const agent = await start();
+  await agent.push({ "clusters/prod/apps/a/notes.yaml": "a: [" });
+  expect(agent.listChanges("a")).toEqual([]);
 });
 
 test("a push of 20 commits renders only the stack that they touch, and its parent once", async () => {

@@ -284,6 +284,23 @@ test("a child whose declaration changed before the target stays out of a further
   expect(agent.values()).toEqual(["3", "2"]);
 });
 
+test("a parent's rollback has not succeeded until a suspended child has gone back", async () => {
+  const agent = await runTeams();
+  await agent.push({ ...app("a", "2"), ...app("b", "2") });
+  await agent.editState("a", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  expect(await agent.rollBack()).toBe("suspended");
+  expect(agent.outcomes()[0]).toBe("in-progress");
+  await agent.editState("a", { suspendedSince: "" });
+  expect(agent.outcomes()[0]).toBe("succeeded");
+});
+
+test("suspending a child that has failed does not make its parent's rollout succeed", async () => {
+  const agent = await runTeams();
+  await agent.pushAndWait(app("a", "bad"));
+  await agent.editState("a", { suspendedSince: new Date(agent.clock.now()).toISOString() });
+  expect(agent.outcomes()[0]).toBe("failed");
+});
+
 test("an invalid parent's history follows the records of its children", async () => {
   const agent = await runTeams();
   await agent.pushAndWait({ ...TYPO, ...app("a", "bad") });

@@ -61,7 +61,7 @@ test("a child's page has no warning about the namespace that was created for it"
   expect(pageLines(page).join("\n")).not.toContain("Unmarked");
 });
 
-test("while Git is unreachable, the pages of a child and a grandchild say so", async () => {
+test("while Git is unreachable, a child and a grandchild are not in sync, and their pages say why", async () => {
   const { clock, manager, repository, schedules } = await runParent({
     "team/one/a.yaml": configMapText("one", "1"),
     "clusters/prod/team.yaml": stackDocument("team", {
@@ -73,9 +73,11 @@ test("while Git is unreachable, the pages of a child and a grandchild say so", a
     repository("prod").error = error;
     for (const poll of schedules) poll();
     await clock.advance(120_000);
+    const page = manager.view.read();
+    expect(page.stacks.filter(({ status }) => status.inSync)).toHaveLength(error ? 0 : 3);
     return ["prod", "team", "one"].filter((name) =>
-      pageLines(renderPage(manager.view.read(), { kind: "stack", name })).some((line) =>
-        line.includes("cannot fetch from Git, so newer commits may be missing"),
+      pageLines(renderPage(page, { kind: "stack", name })).some((line) =>
+        /Its parent, stack \w+, (?:cannot read its repository|waits for its own)/.test(line),
       ),
     );
   }

@@ -62,6 +62,15 @@ test("commits that arrive together each list their own stack, also after a resta
   expect(await readAll(await startStandby(agent))).toEqual(expected);
 });
 
+test("after a force-push, the new commit is live, and the dropped one is not", async () => {
+  const agent = await start();
+  const dropped = await agent.deploy(release("web", "1.1.0"));
+  agent.source.loseCommit(dropped);
+  const tip = await agent.deploy(release("web", "1.2.0"));
+  expect(await statesOf(agent, tip)).toBe("web live");
+  expect(await statesOf(agent, dropped)).toBe("web replaced");
+});
+
 test("a commit is unknown until it is fetched, then rolls out, is live, and is replaced", async () => {
   const agent = await start({ gates: { stableFor: "10s" } });
   await runSeconds(12, agent);
