@@ -20,3 +20,9 @@ export function readCommitStatus(json: Json): PostedStatus | undefined {
   const state = STATES.get(textAt(json, "state") ?? textAt(json, "status"));
   return state && { state, description: textAt(json, "description") ?? "" };
 }
+
+/** Replaces the characters above U+FFFF, and halves of them. GitHub refuses a description that has one. */
+export function withCleanDescription<Status extends PostedStatus>(status: Status): Status {
+  const description = status.description.replaceAll(/[\u{10000}-\u{10FFFF}\p{Cs}]/gu, "\uFFFD");
+  return { ...status, description };
+}

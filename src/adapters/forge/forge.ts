@@ -4,6 +4,7 @@ import { type Json, textAt } from "../../core/model/object/json.ts";
 import type { ForgeLimits, ForgePort, NewPullRequest } from "../../ports/forge-port.ts";
 import type { PreviewForge } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
+import { withCleanDescription } from "./commit-status.ts";
 import { readPages } from "./pagination.ts";
 import { type PullRequestFields, readPullRequest } from "./pull-request.ts";
 
@@ -105,8 +106,9 @@ export function createForge(http: ForgeClient, dialect: Dialect): ForgePort {
       );
     },
     async setCommitStatus(commit, status) {
-      checkLimits(status);
-      await dialect.setCommitStatus(commit, status);
+      const cleaned = withCleanDescription(status);
+      checkLimits(cleaned);
+      await dialect.setCommitStatus(commit, cleaned);
     },
     async findFileUrl({ branch, path }) {
       const { repositoryPath, webUrlField, filePathPrefix } = dialect;

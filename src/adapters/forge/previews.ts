@@ -12,6 +12,7 @@ import type {
   PreviewForge,
 } from "../../ports/preview-forge.ts";
 import type { ForgeClient } from "./client.ts";
+import { withCleanDescription } from "./commit-status.ts";
 import { COMMIT_SHA_PATTERN } from "./comparison.ts";
 import type { Dialect } from "./forge.ts";
 import { ensureJob } from "./gitlab-pipeline.ts";
@@ -104,10 +105,12 @@ export class PreviewApi implements PreviewForge {
     context: string,
     status: Pick<CommitStatus, "state" | "description" | "url" | "isNeutral">,
   ): Promise<boolean> {
-    const wanted = { ...status, context, branch: pull.branch, url: status.url ?? pull.url };
+    // The forge has the cleaned description, so any other would never compare as equal.
+    const cleaned = withCleanDescription(status);
+    const wanted = { ...cleaned, context, branch: pull.branch, url: status.url ?? pull.url };
     if (this.#config.forge === "gitlab") return ensureJob(this.#http, this.#api, pull, wanted);
     const posted = await this.#api.findCommitStatus(pull.headCommit, context);
-    if (posted?.state !== status.state || posted.description !== status.description) {
+    if (posted?.state !== wanted.state || posted.description !== wanted.description) {
       await this.#api.setCommitStatus(pull.headCommit, wanted);
     }
     return false;

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-fixture.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
 
@@ -93,5 +93,35 @@ describe("GitHub", () => {
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
     expect((await forge.findPullRequest({ head: "b3", base: "main" }))?.number).toBe(4);
     await fixture.close();
+  });
+});
+
+describe("a description with characters above U+FFFF", () => {
+  const STATUS = { state: "failure", description: "bad é🚀 \uD83D" } as const;
+
+  async function openGitHub() {
+    const fixture = await makeGitHubFixture();
+    onTestFinished(async () => fixture.close());
+    const repository = await fixture.makeRepository();
+    const commit = await fixture.push(repository, HEAD);
+    return {
+      forge: fixture.open(repository),
+      commit,
+      statuses: async () => fixture.statusesOf(repository, commit),
+    };
+  }
+
+  test("is cleaned, so that GitHub accepts it", async () => {
+    const { forge, commit, statuses } = await openGitHub();
+    await forge.setCommitStatus(commit, { ...STATUS, context: "c" });
+    expect(await statuses()).toEqual(["c failure bad é\uFFFD \uFFFD"]);
+  });
+
+  test("is posted to a pull request only once", async () => {
+    const { forge, commit, statuses } = await openGitHub();
+    const pull = { number: 1, url: "https://github.example/", branch: HEAD, headCommit: commit };
+    await forge.previews.ensureStatus(pull, "c", STATUS);
+    await forge.previews.ensureStatus(pull, "c", STATUS);
+    expect(await statuses()).toHaveLength(1);
   });
 });

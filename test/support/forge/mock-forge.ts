@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { isJsonObject, type Json, type JsonObject } from "../../../src/core/model/object/json.ts";
 import { makeCertificate } from "../network/make-certificate.ts";
+import type { MockRemote } from "./mock-remote.ts";
 
 /** A pull request as both mock forges store it. */
 export interface MockPull {
@@ -20,6 +21,10 @@ export interface MockPull {
   reviewers?: readonly string[];
   /** The messages of its commits. */
   messages?: readonly string[];
+  /** With a Git remote: the head's last commit while it was open. */
+  headCommit?: string;
+  /** With a Git remote: the base's tip after the merge. */
+  mergeCommit?: string;
   title: string;
   body: string;
   state: "open" | "closed" | "merged";
@@ -43,6 +48,8 @@ export interface MockRepository {
   readonly pulls: MockPull[];
   /** Newest first. */
   readonly statuses: MockStatus[];
+  /** If set, the branches are those of a real Git repository, and pull requests can be merged. */
+  remote?: MockRemote;
 }
 
 export interface MockRequest {
@@ -134,6 +141,7 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
     if (!dialect.isAuthorized(request.headers, token)) {
       return { status: 401, json: dialect.unauthorizedBody };
     }
+    for (const each of forge.repositories) each.remote?.refresh(each);
     const notFound = { status: 404, json: dialect.notFoundBody };
     return forge.override(request) ?? dialect.respond(request, forge.repositories) ?? notFound;
   }
@@ -231,6 +239,10 @@ export function pushTo({ id, branches }: MockRepository, branch: string): string
   const commit = createHash("sha1").update(seed).digest("hex");
   branches.set(branch, commit);
   return commit;
+}
+
+export function hasCommit({ branches, remote }: MockRepository, commit: string): boolean {
+  return remote?.hasCommit(commit) ?? [...branches.values()].includes(commit);
 }
 
 /** One page of a list, and the header that names the next one. */

@@ -6,6 +6,7 @@ import {
 } from "../../../src/core/model/object/json.ts";
 import { openGitHubJudge } from "./github/judge.ts";
 import {
+  hasCommit,
   MOCK_USERS,
   type MockDialect,
   type MockPull,
@@ -14,6 +15,7 @@ import {
   type MockResponse,
   pageOf,
 } from "./mock-forge.ts";
+import { MERGE_METHODS } from "./mock-remote.ts";
 
 /**
  * A mock of the GitHub Enterprise Server endpoints for pull requests and commit statuses. It sets
@@ -90,12 +92,30 @@ function respondForPull(
     case "POST /labels":
       for (const name of textsAt(body, "labels")) pull.labels.add(name);
       return { status: 200, json: [...pull.labels].map((name) => ({ name })) };
+    case "PUT /merge":
+      return mergePull(body, pull, repository);
     case "PATCH ":
       updatePull(pull, body);
       return { status: 200, json: toPullJson(pull, repository) };
     default:
       return { status: 200, json: toPullJson(pull, repository) };
   }
+}
+
+/** @see https://docs.github.com/en/rest/pulls/pulls#merge-a-pull-request */
+function mergePull(body: JsonObject, pull: MockPull, repository: MockRepository): MockResponse {
+  const { remote, path } = repository;
+  const method = MERGE_METHODS.find((each) => each === body["merge_method"]) ?? "merge";
+  const { number, head, title, messages = [] } = pull;
+  const message =
+    method === "merge"
+      ? `Merge pull request #${number} from ${path.split("/")[0]}/${head}\n\n${title}`
+      : [`${title} (#${number})`, ...messages.map((each) => `* ${each}`)].join("\n\n");
+  const deletesHead = remote?.settings.deletesMergedBranches === true;
+  const sha = remote?.merge(pull, { method, message, deletesHead });
+  return sha === undefined
+    ? { status: 405, json: { message: "Pull Request is not mergeable" } }
+    : { status: 200, json: { sha, merged: true, message: "Pull Request successfully merged" } };
 }
 
 function requestReviewers(
@@ -178,12 +198,16 @@ function addStatus(commit: string, body: JsonObject, repository: MockRepository)
   // GitHub's OpenAPI description mentions validation errors for this operation, but lists only the
   // status 201.
   const refusal = { status: 422, isUndocumented: true } as const;
-  if (![...repository.branches.values()].includes(commit)) {
+  if (!hasCommit(repository, commit)) {
     return { ...refusal, json: { message: `No commit found for SHA: ${commit}` } };
   }
   const description = textAt(body, "description") ?? "";
   if (description.length > 140) {
     const message = "description is too long (maximum is 140 characters)";
+    return { ...validationFailed({ code: "custom", message }), ...refusal };
+  }
+  if (/[\u{10000}-\u{10FFFF}]/u.test(description)) {
+    const message = "description doesn't accept 4-byte Unicode";
     return { ...validationFailed({ code: "custom", message }), ...refusal };
   }
   const context = textAt(body, "context") ?? "default";
@@ -209,9 +233,10 @@ function toListedPullJson(pull: MockPull, repository: MockRepository): JsonObjec
     title,
     body: body === "" ? null : body,
     merged_at: state === "merged" ? "2030-01-01T00:00:00Z" : null,
+    merge_commit_sha: pull.mergeCommit ?? null,
     head: {
       ref: head,
-      sha: repository.branches.get(head) ?? "",
+      sha: pull.headCommit ?? repository.branches.get(head) ?? "",
       repo: { id: pull.headRepository },
     },
     base: { ref: base, sha: repository.branches.get(base) ?? "", repo: { id: repository.id } },

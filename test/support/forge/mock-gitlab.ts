@@ -1,5 +1,6 @@
 import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
 import {
+  hasCommit,
   MOCK_USERS,
   type MockDialect,
   type MockPull,
@@ -71,8 +72,37 @@ function respondForMergeRequest(
   if (path === "/commits") {
     return { status: 200, json: (pull.messages ?? []).map((message) => ({ message })) };
   }
+  if (method === "PUT" && path === "/merge") return acceptMergeRequest(body, pull, repository);
   if (method === "PUT") updateMergeRequest(pull, body);
   return { status: 200, json: toMergeRequestJson(pull, repository) };
+}
+
+/**
+ * A request cannot ask for a rebase: that is the project's merge method. A squash makes no merge commit,
+ * as in a project that fast-forwards.
+ * @see https://docs.gitlab.com/api/merge_requests/#merge-a-merge-request
+ */
+function acceptMergeRequest(
+  body: JsonObject,
+  pull: MockPull,
+  repository: MockRepository,
+): MockResponse {
+  const { remote, path } = repository;
+  const { number, head, base, title } = pull;
+  const projectMethod = remote?.settings.fastForwards === true ? "rebase" : "merge";
+  const method = body["squash"] === true ? "squash" : projectMethod;
+  const message =
+    method === "merge"
+      ? `Merge branch '${head}' into '${base}'\n\n${title}\n\nSee merge request ${path}!${number}`
+      : title;
+  const deletesHead = body["should_remove_source_branch"] === true;
+  const commit = remote?.merge(pull, { method, message, deletesHead });
+  if (commit === undefined) return { status: 405, json: { message: "405 Method Not Allowed" } };
+  const commits = {
+    merge_commit_sha: method === "merge" ? commit : null,
+    squash_commit_sha: method === "squash" ? commit : null,
+  };
+  return { status: 200, json: { ...toMergeRequestJson(pull, repository), ...commits } };
 }
 
 function updateMergeRequest(pull: MockPull, body: JsonObject): void {
@@ -133,7 +163,7 @@ function listMergeRequests(request: MockRequest, repository: MockRepository): Mo
  * to pending again.
  */
 function setStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
-  if (![...repository.branches.values()].includes(commit)) {
+  if (!hasCommit(repository, commit)) {
     return { status: 404, json: { message: "404 Commit Not Found" } };
   }
   const context = textAt(body, "name") ?? "default";
@@ -176,7 +206,7 @@ function toMergeRequestJson(pull: MockPull, repository: MockRepository): JsonObj
     target_branch: base,
     source_project_id: pull.headRepository,
     target_project_id: repository.id,
-    sha: repository.branches.get(head) ?? null,
+    sha: pull.headCommit ?? repository.branches.get(head) ?? null,
     reviewers: (pull.reviewers ?? []).map(toUserJson),
   };
 }

@@ -348,8 +348,5 @@ function toCommitState(
 
 export function toDescription(text: string, lengthMax: number): string {
   // A validation error may quote a manifest.
-  const masked = maskCredentials(text.replaceAll(/\s+/g, " "));
-  // GitHub refuses a description with characters above U+FFFF.
-  const line = masked.replaceAll(/[\u{10000}-\u{10FFFF}]/gu, "\uFFFD");
-  return truncate(line, lengthMax);
+  return truncate(maskCredentials(text.replaceAll(/\s+/g, " ")), lengthMax);
 }

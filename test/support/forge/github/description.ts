@@ -40,6 +40,9 @@ export const OPERATION_IDS: readonly string[] = [
   "users/get-authenticated",
 ];
 
+/** The ids of the operations that only tests use, in the role of a person. */
+export const USER_OPERATION_IDS: readonly string[] = ["pulls/merge"];
+
 /** The ids of the webhooks that tests send. */
 export const WEBHOOK_IDS: readonly string[] = ["push"];
 
@@ -55,7 +58,7 @@ export interface Description {
 const IS_REQUIRED = process.env["LOCKSTEP_JUDGE_GITHUB"] === "1";
 
 const SELECTION_DIGEST = createHash("sha256")
-  .update(JSON.stringify([PACKAGE, OPERATION_IDS, WEBHOOK_IDS]))
+  .update(JSON.stringify([PACKAGE, OPERATION_IDS, USER_OPERATION_IDS, WEBHOOK_IDS]))
   .digest("hex");
 
 export function descriptionFile(product: Product): string {

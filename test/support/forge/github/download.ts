@@ -12,6 +12,7 @@ import {
   OPERATION_IDS,
   PACKAGE,
   PRODUCTS,
+  USER_OPERATION_IDS,
   WEBHOOK_IDS,
 } from "./description.ts";
 
@@ -48,7 +49,7 @@ function downloadTarball(folder: string): string {
 
 function selectNeeded(document: JsonObject): Description {
   const operations = [
-    ...selectOperations(objectAt(document, "paths"), OPERATION_IDS),
+    ...selectOperations(objectAt(document, "paths"), [...OPERATION_IDS, ...USER_OPERATION_IDS]),
     ...selectOperations(objectAt(document, "x-webhooks"), WEBHOOK_IDS),
   ];
   const references: Record<string, JsonObject> = {};

@@ -147,10 +147,3 @@ describe("commit statuses", () => {
     expect(line).toMatch(/not applied: web.yaml: a b x+…$/);
   });
 });
-
-test("replaces characters above U+FFFF, which GitHub refuses", () => {
-  const problems = [{ where: "a.yaml", what: "bad name é🚀" }];
-  expect(commitStatusLines({ revision: "", tip: TIP, problems })).toEqual([
-    "beef failure not applied: a.yaml: bad name é\uFFFD",
-  ]);
-});
