@@ -24,7 +24,9 @@ import {
 import { parseDataRecord } from "../../core/state/records/stored-data.ts";
 import { findUnconfirmedCommit } from "../../core/state/status/actions.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
+import type { RecentCommit } from "../changes/commit-walker.ts";
 import { DeleteHooks } from "./delete-hooks.ts";
+import { findUnconfirmedRename } from "./folder-renames.ts";
 import type { PruneTotals } from "./prune-totals.ts";
 import { continueRemoval, type FamilyStack } from "./removal.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -76,7 +78,18 @@ export class FamilyMember {
     return { ...this.#deps.totals.familyPrunesOf(config), movedFrom };
   }
 
-  isPruneConfirmed(revision: string): boolean {
+  /** The commit whose prunes are confirmed for the stack, or `""`. */
+  async findConfirmedCommit(
+    revision: string,
+    own: { readonly hasOwnTrailer: boolean; readonly readOwnCommand: () => Promise<string> },
+  ): Promise<string> {
+    const { lookup, setup } = this.#deps;
+    const isConfirmed = own.hasOwnTrailer || this.#isPruneConfirmed(revision);
+    const commit = isConfirmed ? revision : await own.readOwnCommand();
+    return findUnconfirmedRename(setup.config, lookup) === commit ? "" : commit;
+  }
+
+  #isPruneConfirmed(revision: string): boolean {
     const { setup, totals } = this.#deps;
     if (this.#currentEarlier?.isConfirmed === true) return true;
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
@@ -129,7 +142,7 @@ export class FamilyMember {
       // A branch that is reset to a confirmed commit needs a new confirmation.
       return [confirmedPrune, earlierConfirmedPrune === source?.tip ? "" : earlierConfirmedPrune];
     });
-    const found = (await stack.source.unchanged.list(revision)).filter(
+    const found = (await this.#listConfirmable(revision)).filter(
       ({ id, message }, index, all) =>
         commands.includes(id) ||
         (message.toLowerCase().includes(PRUNE_TRAILER.toLowerCase()) &&
@@ -146,6 +159,15 @@ export class FamilyMember {
       isConfirmed !== (known?.isConfirmed ?? false) ||
       messages.length > (known?.messages.length ?? 0)
     );
+  }
+
+  /** The commits whose confirmation applies at `revision`, newest first. */
+  async #listConfirmable(revision: string): Promise<readonly RecentCommit[]> {
+    const { lookup, setup, stack } = this.#deps;
+    const unchanged = await stack.source.unchanged.list(revision);
+    const renamedAt = findUnconfirmedRename(setup.config, lookup);
+    const index = unchanged.findIndex(({ id }) => id === renamedAt);
+    return index < 0 ? unchanged : unchanged.slice(0, index);
   }
 
   get #currentEarlier() {

@@ -22,6 +22,7 @@ import {
 import { findMoves } from "../../core/plan/prune/removal.ts";
 import { heldFor } from "../../core/rollout/messages/message.ts";
 import { confirmsPrune } from "../../core/state/objects/state-config-map.ts";
+import { findUnconfirmedRename } from "./folder-renames.ts";
 import { explainKeptByRename } from "./predecessors.ts";
 import {
   explainUndecidedRemoval,
@@ -90,6 +91,7 @@ export class PruneTotals {
    * commit, with `--confirm-prune` or a commit trailer. Trailers do not count during a rollback.
    */
   isConfirmed(config: StackConfig, revision: string): boolean {
+    if (findUnconfirmedRename(config, this.#lookup) === revision) return false;
     const names = [...(config.parent?.lineage ?? []), config.name];
     return names.some((name) => {
       const stack = this.#lookup.running(name);

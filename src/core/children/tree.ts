@@ -19,7 +19,7 @@ import {
   mayBeUnreadable,
   scanUnreadDeclaration,
 } from "./declarations/declarations.ts";
-import { isFolderDeclaration } from "./declarations/folders.ts";
+import { isFolderDeclaration, withFolderName } from "./declarations/folders.ts";
 import { parseSpec, refuseLooseIdentities } from "./declarations/spec.ts";
 import { withDataObjects } from "./settings/data-objects.ts";
 import {
@@ -519,7 +519,7 @@ function configureChild(
   if (refusals.length > 0) return { ok: false, problems: refusals };
   const own = parseSpec(declaration, parent.source.url);
   if (!own.ok) return new SecretValues(declaration.object?.secrets ?? []).maskMessages(own);
-  const declared = { declaration, own: own.value };
+  const declared = { declaration: withFolderName(declaration, parent), own: own.value };
   const child = inherit(parent, declared);
   const problems = findPermissionErrors({
     parent: inheritableSettingsOf(parent, declaration),
@@ -565,7 +565,7 @@ function withRecord(child: ChildConfig, spec: JsonObject | undefined): ChildConf
  * A stack with only its parent's settings, which stands for an invalid declaration in the status.
  */
 function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildConfig {
-  const declaration = { ...invalid, spec: {} };
+  const declaration = { ...withFolderName(invalid, parent), spec: {} };
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");
   const child = inherit(parent, { declaration, own: own.value });

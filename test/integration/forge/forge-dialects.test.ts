@@ -96,20 +96,20 @@ describe("GitHub", () => {
   });
 });
 
+async function openGitHub() {
+  const fixture = await makeGitHubFixture();
+  onTestFinished(async () => fixture.close());
+  const repository = await fixture.makeRepository();
+  const commit = await fixture.push(repository, HEAD);
+  return {
+    forge: fixture.open(repository),
+    commit,
+    statuses: async () => fixture.statusesOf(repository, commit),
+  };
+}
+
 describe("a description with characters above U+FFFF", () => {
   const STATUS = { state: "failure", description: "bad é🚀 \uD83D" } as const;
-
-  async function openGitHub() {
-    const fixture = await makeGitHubFixture();
-    onTestFinished(async () => fixture.close());
-    const repository = await fixture.makeRepository();
-    const commit = await fixture.push(repository, HEAD);
-    return {
-      forge: fixture.open(repository),
-      commit,
-      statuses: async () => fixture.statusesOf(repository, commit),
-    };
-  }
 
   test("is cleaned, so that GitHub accepts it", async () => {
     const { forge, commit, statuses } = await openGitHub();

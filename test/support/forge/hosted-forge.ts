@@ -51,6 +51,17 @@ export async function hostOnMockForge(name: "github" | "gitlab") {
     return { status: response.statusCode, json: await json(response) };
   }
 
+  /** Merges through the API, as a person would. The status is 200, or 405 for a refusal. */
+  async function merge(number: number, method: MergeMethod, { deletesHead = false } = {}) {
+    if (name === "github") {
+      remote.settings.deletesMergedBranches = deletesHead;
+      return put(`/repos/${path}/pulls/${number}/merge`, { merge_method: method });
+    }
+    remote.settings.fastForwards = method !== "merge";
+    const body = { squash: method === "squash", should_remove_source_branch: deletesHead };
+    return put(`/projects/${encodeURIComponent(path)}/merge_requests/${number}/merge`, body);
+  }
+
   return {
     /** The bare repository, for `commitFiles` and `git`. */
     folder,
@@ -63,15 +74,6 @@ export async function hostOnMockForge(name: "github" | "gitlab") {
     mock,
     /** The mock's pull requests and commit statuses. */
     repository,
-    /** Merges through the API, as a person would. The status is 200, or 405 for a refusal. */
-    async merge(number: number, method: MergeMethod, { deletesHead = false } = {}) {
-      if (name === "github") {
-        remote.settings.deletesMergedBranches = deletesHead;
-        return put(`/repos/${path}/pulls/${number}/merge`, { merge_method: method });
-      }
-      remote.settings.fastForwards = method !== "merge";
-      const body = { squash: method === "squash", should_remove_source_branch: deletesHead };
-      return put(`/projects/${encodeURIComponent(path)}/merge_requests/${number}/merge`, body);
-    },
+    merge,
   };
 }

@@ -420,11 +420,10 @@ export class PlannerState {
       deleteHooks,
       family: family.familyPrunes(cache.orphans.size > 0),
       confirmedOrphans: content.confirmedOrphans && new Set(content.confirmedOrphans),
-      confirmedPrune:
-        (!isRollback && confirmsPrune(active.message, rules.name)) ||
-        family.isPruneConfirmed(desired.revision)
-          ? desired.revision
-          : await this.#fetchIfNewConfirmation(content.confirmedPrune),
+      confirmedPrune: await family.findConfirmedCommit(desired.revision, {
+        hasOwnTrailer: !isRollback && confirmsPrune(active.message, rules.name),
+        readOwnCommand: async () => this.#fetchIfNewConfirmation(content.confirmedPrune),
+      }),
       hooks: {
         state: content.hooks || family.findInheritedHookState(desired, content.revision === ""),
         retry: live && annotationOf(live, RETRY_HOOKS_ANNOTATION),

@@ -313,7 +313,7 @@ export class DeclarationCache {
       folders.map((each) => [
         each,
         this.#byFolder.get(each) ??
-          declareFolder(each, nameFolder(each, children, path), mayCreateNamespace),
+          declareFolder(each, nameFolder(each, children, path), children?.name, mayCreateNamespace),
       ]),
     );
     // A Stack document replaces the declaration of the child folder that it names.
@@ -322,7 +322,7 @@ export class DeclarationCache {
       const folder = this.#byFolder.get(normalizeFolder(declaredPathOf(each) ?? "."));
       if (folder === undefined) return each;
       foldersWithoutDocument.delete(folder.file);
-      return this.#withDefaults(each, folder);
+      return this.#withDefaults(each, folder, nameFolder(folder.file, children, path));
     });
     // A document that cannot be parsed also replaces any folder that it mentions.
     const folderDeclarations = [...foldersWithoutDocument.values()].filter(

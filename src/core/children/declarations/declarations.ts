@@ -26,6 +26,11 @@ export interface Declaration extends Labelled {
   readonly where: string;
   /** Errors found before `spec` is validated. */
   readonly problems: readonly Problem[];
+  /**
+   * The name of the child's folder before `children.name` is applied, if `children.folders` matches it.
+   * It is never stored: `withFolderName` adds it when the child is configured.
+   */
+  readonly folderName?: string;
   /** Set for an object of Flux or Argo CD. `spec` is empty until `convertDeclarations` fills it in. */
   readonly object?: ToolObject;
   /** Set once `object` has been converted. */

@@ -61,7 +61,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["ignore", "all"],
   ["applicationSet", "all"],
   ["resourceSet", "all"],
-  ["children", ["folders", "nameFrom", "from"]],
+  ["children", ["folders", "nameFrom", "name", "from"]],
 ]);
 
 const KEY_PREFIX = "spec.";

@@ -441,9 +441,9 @@ function mergeChildren(
   own: StackConfig["children"],
 ): StackConfig["children"] {
   if (parent === undefined) return undefined;
-  const { nameFrom: _, ...limits } = parent;
-  const { folders = [], from = [], nameFrom } = own ?? {};
-  return { ...limits, folders, from, ...(nameFrom && { nameFrom }) };
+  const { nameFrom: _, name: __, ...limits } = parent;
+  const { folders = [], from = [], nameFrom, name } = own ?? {};
+  return { ...limits, folders, from, ...(nameFrom && { nameFrom }), ...(name && { name }) };
 }
 
 function mergeLists(

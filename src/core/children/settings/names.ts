@@ -69,14 +69,15 @@ export function findStateConflict(
   };
 }
 
-function checkName(declaration: Declaration): Problem | undefined {
+function checkName(declaration: Declaration, { children }: StackConfig): Problem | undefined {
   const { name, where } = declaration;
   const checked = STRING_CHECKS.stackName(name);
   if (checked.ok) return undefined;
-  const hint = isFolderDeclaration(declaration)
-    ? "; or a Stack document or a ! pattern for the folder"
-    : "";
-  return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
+  const what = `the stack's name ${checked.what}`;
+  if (!isFolderDeclaration(declaration)) return { where, what, expected: checked.expected };
+  const pattern = children?.name === undefined ? "" : ` with children.name "${children.name}"`;
+  const expected = `${checked.expected}${pattern}; or a Stack document or a ! pattern for the folder`;
+  return { where, what, expected };
 }
 
 function describeClash(declaration: Declaration, parent: StackConfig): Omit<Problem, "where"> {
@@ -88,9 +89,19 @@ function describeClash(declaration: Declaration, parent: StackConfig): Omit<Prob
     return { what, expected };
   }
   const cause = findRefMismatch(parent);
-  return cause === undefined
-    ? { what, expected: "a unique name" }
-    : { what: `${what}, because ${cause.what}`, expected: cause.expected };
+  if (cause !== undefined) {
+    return { what: `${what}, because ${cause.what}`, expected: cause.expected };
+  }
+  if (!isFolderDeclaration(declaration)) return { what, expected: "a unique name" };
+  const setting = `children.name in stack ${parent.name}`;
+  const remedy =
+    parent.children?.name === undefined
+      ? `${setting}, such as "{name}-${parent.name}"`
+      : `another ${setting}`;
+  return {
+    what,
+    expected: `${remedy}, which renames all its folders' children; or a Stack document with another name for this folder`,
+  };
 }
 
 /** Assigns each name to at most one stack, and enforces each top-level stack's `children.limit`. */
@@ -123,7 +134,7 @@ export class StackNames {
 
   /** Reserves the declaration's name, or returns the reason why it cannot be used. */
   claim(parent: StackConfig, declaration: Declaration): Problem | undefined {
-    const nameError = checkName(declaration);
+    const nameError = checkName(declaration, parent);
     if (nameError !== undefined) return nameError;
     const { name, where } = declaration;
     if (this.#usedNames.has(name) || this.#isClaimedByAnotherParent(name, parent)) {

@@ -38,6 +38,11 @@ export const childrenConfig = section({
     .describe(
       "Names a folder's child after the `folder` itself (the default), or after the folders that the pattern's `wildcard` matches.",
     ),
+  name: text(checkNamePattern)
+    .optional()
+    .describe(
+      'A pattern for the name and namespace of a folder\'s child, such as `"{name}-staging"`. Changing it renames the children.',
+    ),
   from: z
     .array(z.enum(DECLARATION_FORMATS))
     .default([])
@@ -132,6 +137,16 @@ export function checkFolderPattern(pattern: string): Checked<string> {
   return invalid(
     "is not a valid folder pattern",
     'a path in which * matches within one name, such as /apps/*, or "!/apps/draft" to exclude',
+  );
+}
+
+function checkNamePattern(pattern: string): Checked<string> {
+  if (pattern.includes("{name}") && STRING_CHECKS.stackName(pattern.replace("{name}", "a")).ok) {
+    return { ok: true, value: pattern };
+  }
+  return invalid(
+    "is not a valid name pattern",
+    '{name} once, with up to 39 lower-case letters, digits and inner hyphens, such as "{name}-staging"',
   );
 }
 

@@ -86,6 +86,33 @@ test("folders of one name are rejected until their children are named after the 
   expect(await after("validate checkout -n b")).toMatchObject({ code: 0 });
 });
 
+test("a name that another parent's child has is rejected until a pattern sets them apart", async () => {
+  const files = { "o/web/prod/x.yaml": settings("a") };
+  const before = await openCheckout({ ...files, ...parent({ nameFrom: "wildcard" }) });
+  const remedy = 'children.name in stack envs, such as "{name}-envs"';
+  expect((await before("validate checkout")).stderr).toContain(remedy);
+  const children = { nameFrom: "wildcard", name: "{name}-envs" };
+  const after = await openCheckout({ ...files, ...parent(children) });
+  expect(await after("validate checkout -n web-envs")).toMatchObject({ code: 0 });
+});
+
+test("a pattern for names needs {name} once, and must give valid names", async () => {
+  const patterns = [
+    "a",
+    "{name}{name}",
+    "{name}-",
+    "{name}.a",
+    "{stack}-{name}",
+    `{name}${"a".repeat(40)}`,
+  ];
+  const documents = patterns.map((name, index) => [
+    `clusters/prod/p${index}.yaml`,
+    stackDocument(`p${index}`, { source: { path: "values/db" }, children: { name } }),
+  ]);
+  const { stderr } = await (await openCheckout(Object.fromEntries(documents)))("validate checkout");
+  expect(stderr.match(/is not a valid name pattern/g)).toHaveLength(patterns.length);
+});
+
 test("a folder that no stack reads is an error", async () => {
   const run = await openCheckout({ "docs/README.md": "" });
   await expect(run("validate checkout/docs")).rejects.toThrow("no stack has the path docs");

@@ -38,6 +38,15 @@ test("if an invalid child has run, install fails, unless --ref names a commit wh
   expect((await runFakeCommand(fake, `install --ref ${validCommit}`, { config })).code).toBe(0);
 });
 
+test("install covers the namespaces that children.name gives", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "apps/web/a.yaml": configMapText("a", "1") });
+  const children = 'children: { folders: ["/apps/*"], name: "{name}-staging" }';
+  const { stdout } = await runFakeCommand(fake, "install", { config: [children] });
+  expect(stdout).toContain("namespace: web-staging\n");
+  expect(stdout).not.toContain("namespace: web\n");
+});
+
 function openWithInvalidParent() {
   const fake = openFakeStack();
   const files = {

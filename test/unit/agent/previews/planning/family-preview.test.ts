@@ -88,6 +88,21 @@ test("the removal of a child that holds data needs a confirmation", async () => 
   expect(agent.statuses).toEqual([expect.stringMatching(/^failure 2 stacks removed/)]);
 });
 
+test("a change of children.name shows the children under their new names", async () => {
+  const spec = { source: { path: "envs" }, children: { folders: ["*"] } };
+  const agent = await runPreviewedParent({
+    ...FILES,
+    "clusters/prod/envs.yaml": stackDocument("envs", spec),
+    "envs/web/a.yaml": configMapText("web", "1"),
+  });
+  const children = { ...spec.children, name: "{name}-prod" };
+  const comment = await agent.preview({
+    "clusters/prod/envs.yaml": stackDocument("envs", { ...spec, children }),
+  });
+  expect(comment).toContain("| `web-prod` | added |");
+  expect(comment).toContain("| `web` | removed |");
+});
+
 test("a child's name that is already in use fails the preview", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/a.yaml": stackDocument("a", {}) });
