@@ -275,7 +275,7 @@ export class ClusterCache {
 
   /** Returns warnings about objects that the stack lacks the permission to see. */
   findWarnings(): readonly Warning[] {
-    return [...this.#setup.ports.cluster.findWarnings(), ...this.#ownedObjects.findWarnings()];
+    return this.#ownedObjects.findWarnings();
   }
 
   /** Frees the responses to writes that the watches have caught up with. */

@@ -50,6 +50,7 @@ import { findLastOwnChange } from "./own-change.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 import type { RolloutReaders } from "./readers.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
+import { warnOfUnlisted } from "./unlisted-members.ts";
 
 interface Deps {
   readonly setup: StackSetup;
@@ -300,7 +301,7 @@ export class StatusTracker {
         ...this.#configWarnings,
         ...staleWarnings,
         ...orphanWarnings,
-        ...cache.findWarnings(),
+        ...this.#findRightsWarnings(snapshot),
         ...this.#outputWarnings,
       ],
       leftOut: source.active?.skippedInputs ?? [],
@@ -462,6 +463,12 @@ export class StatusTracker {
       ...(registry.isConfigRejected && config.parent === undefined ? [CONFIG_REJECTED] : []),
       ...(manifests ? workingSet.call(warnAboutChecks, manifests, config) : []),
     ];
+  }
+
+  #findRightsWarnings({ listFailed, listForbidden }: Snapshot): StackStatus["lints"] {
+    const { cache, state } = this.#deps;
+    const unlisted = warnOfUnlisted(state.current?.content, [listFailed, listForbidden]);
+    return [...cache.findWarnings(), ...unlisted];
   }
 
   get #outputWarnings(): StackStatus["lints"] {

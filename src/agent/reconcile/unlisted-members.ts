@@ -1,8 +1,11 @@
 // Under roles for single namespaces, a list skips the namespaces where it is forbidden. That is
 // normal where the kind never was, but proves nothing where the stack had a member.
 
+import type { Warning } from "../../core/manifests/manifest.ts";
+import { listText } from "../../core/model/base/text.ts";
 import { kindKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import type { ApplySetScope } from "../../core/state/inventory/apply-set.ts";
+import type { StoredState } from "../../core/state/objects/state-config-map.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
 import type { ResourceWatch } from "../../ports/cluster-port.ts";
 import type { RevisionIndex } from "../cache/revision-index.ts";
@@ -10,6 +13,7 @@ import { isMemberSelection, kindKeyOf } from "../runtime/selections.ts";
 
 /** The most entries that are stored. The inventory may forget members beyond them. */
 const UNLISTED_MAX = 500;
+const WARNED_MAX = 5;
 
 interface Evidence {
   /** The result of the last call. */
@@ -53,6 +57,26 @@ function isComplete(watch: ResourceWatch, namespace: string | undefined): boolea
   if (kind === "not-served") return true;
   if (kind !== "synced") return false;
   return onlyNamespaces === undefined || (namespace !== undefined && onlyNamespaces.has(namespace));
+}
+
+/**
+ * Warns of the entries of `findUnlisted` that the inventory still has.
+ * @param failedKinds The kinds that cannot be listed anywhere, which have their own warnings.
+ */
+export function warnOfUnlisted(
+  stored: Pick<StoredState, "scope" | "unlisted"> | undefined,
+  failedKinds: readonly ReadonlyMap<string, unknown>[],
+): readonly Warning[] {
+  const places = (stored?.unlisted ?? []).flatMap((entry) => {
+    const [kind = "", namespace = ""] = entry.split("/");
+    const isRecorded =
+      stored?.scope.kinds.includes(kind) && stored.scope.namespaces.includes(namespace);
+    const isWarnedOf = failedKinds.some((each) => each.has(kind));
+    return isRecorded && !isWarnedOf ? `${kind} in namespace ${namespace}` : [];
+  });
+  if (places.length === 0) return [];
+  const what = `${listText(places, WARNED_MAX)} cannot be listed, so what has left Git there is not pruned; grant list, watch and delete until it is`;
+  return [{ where: "permissions", what }];
 }
 
 /** The part of the recorded inventory that the entries of `findUnlisted` keep. */

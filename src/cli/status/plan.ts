@@ -90,9 +90,7 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
       !parents.has(parent) ||
       !inSync ||
       orphans.length > 0 ||
-      // Ignore warnings (`lints`) about permissions: every child has one if the agent's roles are
-      // derived from the manifests.
-      lints.some(({ where }) => where !== "permissions") ||
+      lints.length > 0 ||
       objects.some((each) => verbOf(each) !== undefined),
   );
 }

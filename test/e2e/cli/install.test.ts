@@ -176,7 +176,7 @@ describeReal("init, check and install", () => {
     await editConfig({ schedule: "* * * * * *", secrets: { window: "0s" } });
     const check = await run("check");
     expect(check).toMatchObject({ code: 0 });
-    expect(check.stdout.match(/^(?!open )\w+ +\w+/gm)).toEqual(
+    expect(check.stdout.match(/^\w+ +\w+/gm)).toEqual(
       ["cluster", "git", "push", "manifests", "permissions"].map((each) => `ok      ${each}`),
     );
     const { code, stdout, stderr } = await run("install --image registry.example/lockstep:1");
@@ -233,9 +233,8 @@ describeReal("init, check and install", () => {
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(NEW_WEB)));
     await waitUntilInSyncAt(await workspace.commit(manifestFiles(WEB)));
     const { stacks } = await (await fetch(`${workspace.pageUrl}/status.json`)).json();
-    // `lints` lists the warnings, and `where` is the subject of each. The generated roles cannot
-    // list across namespaces, which the agent warns about.
-    expect(stacks[0].lints.map(({ where }) => where)).toContain("permissions");
+    // The only warning is about Git itself, which sets the replicas of an autoscaled Deployment.
+    expect(stacks[0].lints.map(({ where }) => where)).toEqual(["deployment-web.yaml:1:1"]);
     expect(await lockstep(["check"], pod)).toMatchObject({ code: 0 });
     agent.signal("SIGTERM");
     expect((await agent.exited).stderr).not.toMatch(/"level":"(?:warn|error)"/);

@@ -148,9 +148,6 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   });
   if (installation !== undefined) {
     await installation.install(config.agent, reconciler.setup.config);
-    // Silences the warning about cluster-wide lists that generated roles always cause.
-    // test/e2e/cli/install.test.ts checks that warning.
-    reconciler.setup.ports.cluster.findWarnings = () => [];
   }
   return {
     ...identity,

@@ -1,6 +1,5 @@
 import type { AccessPolicy } from "../../../core/config/access/policy.ts";
 import type { Permission } from "../../../core/config/install/rbac.ts";
-import type { Warning } from "../../../core/manifests/manifest.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import {
@@ -98,24 +97,6 @@ export class ScopedCluster implements ClusterPort {
         ? { id: kind, code: "forbidden", message: watch.state().reason }
         : [];
     });
-  }
-
-  /**
-   * Warns about kinds that cannot be listed cluster-wide, unless the configuration limits the stack to some
-   * namespaces. A child with the agent's rights does not warn, because every child would repeat its
-   * parent's warning.
-   */
-  findWarnings(): readonly Warning[] {
-    if (this.policy.isChildWithAgentRights || this.policy.limitsNamespaces) return [];
-    const partialWatches = [...this.#watches].filter(
-      (watch) => watch instanceof FallbackWatch && watch.isPartial,
-    );
-    if (partialWatches.length === 0) return [];
-    const kinds = [...new Set(partialWatches.map(({ selection }) => selection.kind))]
-      .toSorted()
-      .join(", ");
-    const what = `${kinds} cannot be listed cluster-wide, so orphans and dependents in other namespaces are not seen; if that is intended, set allow.namespaces`;
-    return [{ where: "permissions", what }];
   }
 
   /** What RBAC says. The access policy is not asked. */

@@ -45,11 +45,6 @@ export class AccessPolicy {
     this.namespaces = stack.allow?.namespaces ?? [];
   }
 
-  /** Whether the stack is a child without a service account, and so has the agent's own permissions. */
-  get isChildWithAgentRights(): boolean {
-    return this.#stack.parent !== undefined && this.#stack.serviceAccount === undefined;
-  }
-
   /** Whether only some namespaces are allowed: `namespaces`, or the patterns of an environment. */
   get limitsNamespaces(): boolean {
     return this.namespaces.length > 0 || this.#stack.parent?.environment !== undefined;

@@ -161,26 +161,3 @@ test("a read that the policy forbids marks the blocker as denied, and is reporte
   // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ code: "forbidden" }]);
 });
-
-test.each([
-  ["stack", "", ["permissions"]],
-  ["stack", "allow: { namespaces: [shop] }", []],
-  ["child", "", []],
-  ["child", "serviceAccount: a", ["permissions"]],
-])(
-  "a %s with `%s` that may list only in its namespace warns about %j",
-  (stackType, settings, warningSubjects) => {
-    const parent = stackType === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
-    const [fake, allowingCluster, denyingCluster] = [
-      new FakeCluster(),
-      new FakeCluster(),
-      new FakeCluster(),
-    ];
-    denyingCluster.unlistableKinds.add("ConfigMap");
-    fake.watch = (selection, onChange) =>
-      (selection.namespace === "" ? denyingCluster : allowingCluster).watch(selection, onChange);
-    const cluster = new ScopedCluster(fake, policyOf(settings, parent), ["shop"]);
-    expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
-    expect(cluster.findWarnings().map(({ where }) => where)).toEqual(warningSubjects);
-  },
-);
