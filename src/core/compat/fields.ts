@@ -1,4 +1,4 @@
-import type { Problem } from "../model/base/problem.ts";
+import { inConfiguration, type Problem } from "../model/base/problem.ts";
 import { suggestKey } from "../model/base/spelling.ts";
 import {
   isJsonList,
@@ -88,7 +88,7 @@ export function problemOfFinding(finding: FieldFinding, id: ObjectId, where: str
   return {
     where: finding.where ?? where,
     what: describeFinding(finding, id),
-    expected: `the field to be removed, or ${finding.field} in children.accept, in the agent's configuration`,
+    ...inConfiguration(`the field to be removed, or ${finding.field} in children.accept`),
   };
 }
 

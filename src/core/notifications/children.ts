@@ -71,6 +71,7 @@ export function mergeNotifications(
   const isOneCommit = group.every(
     ({ change, commit }) => commit === last.commit && change?.commit === last.change?.commit,
   );
+  const isOneStep = group.every(({ next }) => next === last.next);
   return {
     ...last,
     stack: rootName,
@@ -81,7 +82,7 @@ export function mergeNotifications(
     change: isOneCommit ? last.change : undefined,
     subject: isOneCommit ? last.subject : undefined,
     commitPageUrl: isOneCommit ? last.commitPageUrl : undefined,
-    next: last.next && `lockstep status ${rootName}`,
+    next: isOneStep ? last.next : last.next && `lockstep status ${rootName}`,
     // The overview lists the children, even for a reader who may not see the top-level stack.
     pageUrl: last.pageUrl?.replace(/stacks\/[^/]*(?:\/sync)?$/, ""),
   };

@@ -7,7 +7,9 @@ import { describeStalls } from "../release/response/advice.ts";
 import type { Change } from "../report/documents/notification.ts";
 import { explainDriftWithoutValues } from "../report/messages/drift.ts";
 import { explainFault } from "../report/messages/incidents.ts";
+import { adviseOnDenials } from "../report/messages/permissions.ts";
 import { adviseAgainstRollback } from "../report/steps/failures.ts";
+import { adviseOnConfiguration } from "../report/steps/holds.ts";
 import { isResolvedDrift } from "../state/status/drift-entries.ts";
 import type { FaultStatus } from "../state/status/judgement.ts";
 import { nameChange, nameFailingChange } from "../state/status/named-commit.ts";
@@ -18,6 +20,7 @@ import { isStalled } from "../state/verdict/stuck-objects.ts";
 import { explainFight } from "../state/wording/fights.ts";
 import { describeStall } from "../state/wording/stalls.ts";
 import { findOwnLateFailure, withLateFailure } from "./late-failure.ts";
+import { isDeniedWrite } from "./obstacles.ts";
 
 /**
  * Marks the finding with this key as reported, and returns whether it was new. It stays reported
@@ -81,16 +84,17 @@ export function findUnreportedFindings(
   const fights = status.fights.filter(
     (each) => each.contested && markReported(`fight ${fieldKey(each)}`),
   );
-  const stalls = withoutReady(status.objects).filter(
-    (each) => isStalled(each) && markReported(`stall ${each.id} ${each.appliedRevision}`),
-  );
+  const stalls = withoutReady(status.objects)
+    // `blocked` reports a missing right, unless the object is only observed.
+    .filter((each) => isStalled(each) && (!isDeniedWrite(each) || each.mode === "observe"))
+    .filter((each) => markReported(`stall ${each.id} ${each.appliedRevision}`));
   const failingChange = status.suspects?.[0] ?? status.ownChange;
   const stall: Change = {
     event: "stalled",
     summary: `${countText(stalls.length, "object")} stalled at commit ${nameFailingChange(status)}`,
     change: failingChange,
     details: [...stalls.map(describeStall), ...listOtherCauses(stalls, status)],
-    next: adviseOnStall(input),
+    next: (stalls.some(isDeniedWrite) && adviseOnDenials(status.refusals)) || adviseOnStall(input),
   };
   // The notification of a new stall has its cause already.
   const doubts = (status.faults ?? []).filter(
@@ -104,13 +108,16 @@ export function findUnreportedFindings(
       commit: tip,
       summary: `rejected commit ${nameChange(status, tip)}`,
       details: hasNewProblems ? problems.map(describeValidationError) : [],
-      next: "push a commit that fixes it; lockstep validate checks one beforehand",
+      next:
+        adviseOnConfiguration(problems) ??
+        "push a commit that fixes it; lockstep validate checks one beforehand",
     },
     {
       event: "commit-rejected",
       commit: tip,
       summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${nameChange(status, tip)}`,
       details: rejectedDeclarations.map(describeValidationError),
+      next: adviseOnConfiguration(rejectedDeclarations),
     },
     describeDrift(status, drift, markReported),
     {

@@ -15,6 +15,8 @@ const outageSchema = z.object({
   sinceMs: z.number(),
   /** When an obstacle appeared without a `stalled` or `commit-rejected` event to report it. */
   unreportedSinceMs: z.number().optional(),
+  /** When an obstacle that waiting cannot cure is to be reported. */
+  urgentAtMs: z.number().optional(),
   /**
    * Set once the `blocked` event was sent. `repeat`: that event only repeated a `stalled` or
    * `commit-rejected` event. `new`: it reported another obstacle.

@@ -3,6 +3,7 @@ import { describeValidationError } from "../model/base/problem.ts";
 import { listText } from "../model/base/text.ts";
 import { explainHeld } from "../report/messages/blockers.ts";
 import { describeApiError } from "../report/messages/errors.ts";
+import { isMissingPermission } from "../report/messages/permissions.ts";
 import { STACK_ORIGIN } from "../rollout/verdict.ts";
 import type { ErrorStatus, ObjectStatus, StackStatus } from "../state/status/status-document.ts";
 import { isSettled, withoutReady } from "../state/status/status-predicates.ts";
@@ -10,12 +11,15 @@ import { assess } from "../state/verdict/assessment.ts";
 import { EFFECTS } from "../state/verdict/effects.ts";
 import { reasonOfError } from "../state/verdict/reasons.ts";
 import { describeStall } from "../state/wording/stalls.ts";
+import { AT_ONCE_MS, findErrorPatience, findGatePatience, findRightsPatience } from "./patience.ts";
 
 /** Why a stack cannot deploy. */
 export interface Obstacle {
   readonly text: string;
   /** The event that has already reported this obstacle. */
   readonly reportedAs?: NotificationEvent | undefined;
+  /** Set if waiting cannot cure it: how soon it is reported. */
+  readonly patienceMs?: number | undefined;
 }
 
 /**
@@ -56,7 +60,7 @@ export function assessObstacles(stack: AssessedStack): ObstacleAssessment {
   if (isObserveMode && status.removed === true) return { kind: "paused" };
   const problems = [...status.problems, ...(status.children?.rejected ?? [])];
   const obstacles: Obstacle[] = [
-    ...stackWideErrors.map((each) => ({ text: describeApiError(each) })),
+    ...describeErrors(stackWideErrors, status),
     ...problems.map(
       (each): Obstacle => ({
         text: describeValidationError(each),
@@ -75,6 +79,20 @@ export function assessObstacles(stack: AssessedStack): ObstacleAssessment {
     return { kind: "blocked", obstacles: [{ text }] };
   }
   return { kind: assessWait(status, unfinishedObjects) };
+}
+
+function describeErrors(errors: readonly ErrorStatus[], status: StackStatus): readonly Obstacle[] {
+  if (errors.length === 0) return [];
+  const rightsPatienceMs = findRightsPatience(status);
+  return errors.map((each) => ({
+    text: describeApiError(each),
+    patienceMs: findErrorPatience(each, rightsPatienceMs),
+  }));
+}
+
+/** An object whose write RBAC denies has the phase `Stalled`, but neither a fix nor a rollback is its remedy. */
+export function isDeniedWrite({ cause }: ObjectStatus): boolean {
+  return cause?.reason === "forbidden" && isMissingPermission(cause.message);
 }
 
 function assessWait(
@@ -119,20 +137,25 @@ function findRolloutObstacles(
   status: StackStatus,
   unfinishedObjects: readonly ObjectStatus[],
 ): readonly Obstacle[] {
-  const stalls = unfinishedObjects
-    .filter(({ phase }) => phase === "Stalled")
-    .map((each): Obstacle => ({ text: describeStall(each), reportedAs: EFFECTS.Stalled.notifies }));
+  const stalled = unfinishedObjects.filter(({ phase }) => phase === "Stalled");
+  const deniedIds = idsOf(stalled.filter(isDeniedWrite));
+  const denials = status.refusals.filter(({ id }) => deniedIds.has(id));
+  const stalls: readonly Obstacle[] = [
+    ...describeErrors(denials, status),
+    ...stalled
+      .filter(({ id }) => !deniedIds.has(id))
+      .map((each) => ({ text: describeStall(each), reportedAs: EFFECTS.Stalled.notifies })),
+  ];
   const { otherAgent, suspended, checks = [], healthChecks = [] } = status;
   if (otherAgent?.state === "unknown") return [{ text: otherAgent.message }];
   if (otherAgent !== undefined || suspended !== undefined) return stalls;
   const observedIds = idsOf(withoutReady(status.objects).filter(({ mode }) => mode === "observe"));
   const objectErrors = status.refusals.filter(({ id }) => id !== "" && !observedIds.has(id));
-  const stalledIds = idsOf(unfinishedObjects.filter(({ phase }) => phase === "Stalled"));
+  const stalledIds = idsOf(stalled);
+  const otherErrors = objectErrors.filter(({ id }) => !stalledIds.has(id));
   const ownObstacles = [
     ...stalls,
-    ...objectErrors
-      .filter(({ id }) => !stalledIds.has(id))
-      .map((each) => ({ text: describeApiError(each) })),
+    ...describeErrors(otherErrors, status),
     ...findRootBlockers(status, unfinishedObjects, idsOf(objectErrors)),
   ];
   // Prunes and health checks wait for unfinished objects, so they are not obstacles yet.
@@ -152,7 +175,7 @@ function findRolloutObstacles(
 /**
  * Why objects are held. If A waits for B and B for C, only B's gate to C is listed, and each target
  * is listed once. A gate is left out if its target's state already explains the hold: it is rolling
- * out, stalled or only observed, or has an API error or a hot-fix.
+ * out, stalled or only observed, or has an API error or a hot-fix. A denial has its own error.
  */
 function findRootBlockers(
   { hotfixes = [], objects: allObjects }: StackStatus,
@@ -177,13 +200,15 @@ function findRootBlockers(
   );
   // A cycle of held objects has no root gate, so fall back to all gates.
   const causes = (rootGates.length === 0 ? gates : rootGates).filter(
-    ({ blocker }) => !explainedIds.has(blocker.to) && !isStackRollingOut(blocker),
+    ({ blocker }) =>
+      !explainedIds.has(blocker.to) && !blocker.denied && !isStackRollingOut(blocker),
   );
   return [...Map.groupBy(causes, ({ blocker }) => blocker.to).values()].flatMap(
     ([first, ...more]) => {
       if (first === undefined) return [];
       const subject = listText([first.id], 1, more.length + 1);
-      return { text: `${subject} ${explainHeld(first.blocker, (id) => id)}` };
+      const text = `${subject} ${explainHeld(first.blocker, (id) => id)}`;
+      return { text, patienceMs: findGatePatience(first.blocker) };
     },
   );
 }
@@ -196,8 +221,9 @@ function findHeldPrunes(status: StackStatus): readonly Obstacle[] {
     .filter(({ action, endsByItself }) => action !== "keep" && endsByItself !== true)
     // While children roll out, list only the prunes that wait for a user's confirmation.
     .filter((each) => each.confirm !== undefined || !waitsForChildren)
-    .map(({ id, reason, terminating }) => ({
+    .map(({ confirm, id, reason, terminating }) => ({
       text: `the prune of ${id} ${terminating === true ? "has not finished" : "is held"}: ${reason}`,
+      patienceMs: confirm === undefined ? undefined : AT_ONCE_MS,
     }));
   const isRemovalHeld = removed === true && reconciling !== true && obstacles.length === 0;
   return isRemovalHeld ? [{ text: lints[0]?.what ?? `${name} is not removed yet` }] : obstacles;

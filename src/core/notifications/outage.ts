@@ -1,4 +1,5 @@
 import type { Change } from "../report/documents/notification.ts";
+import { adviseOnDenials } from "../report/messages/permissions.ts";
 import { nameChange } from "../state/status/named-commit.ts";
 import type { StackStatus } from "../state/status/status-document.ts";
 import type { Outage } from "./notified.ts";
@@ -41,13 +42,27 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
   if (nowMs < (findBlockedEventTime(outage, deadlineMs) ?? Infinity)) {
     return { outage, changes: [] };
   }
+  return reportOutage(outage, obstacles, observation);
+}
+
+function reportOutage(
+  outage: Outage,
+  obstacles: readonly Obstacle[],
+  { nowMs, status }: Observation,
+): OutageStep {
   const repeatsOtherEvents = outage.unreportedSinceMs === undefined;
+  const isUrgent = nowMs >= (outage.urgentAtMs ?? Infinity);
+  const urgentFirst = obstacles.toSorted(
+    (a, b) => Number(a.patienceMs === undefined) - Number(b.patienceMs === undefined),
+  );
   const change: Change = {
     event: "blocked",
     commit: status.tip || status.revision,
-    summary: `has not been able to deploy for ${durationText(nowMs - outage.sinceMs)}`,
-    details: obstacles.map(({ text }) => text),
-    next: `lockstep status ${status.name}`,
+    summary: isUrgent
+      ? "cannot deploy until someone acts"
+      : `has not been able to deploy for ${durationText(nowMs - outage.sinceMs)}`,
+    details: [...new Set(urgentFirst.map(({ text }) => text))],
+    next: adviseOnDenials(status.refusals) ?? `lockstep status ${status.name}`,
     ...(repeatsOtherEvents && {
       repeats: [...new Set(obstacles.flatMap((each) => each.reportedAs ?? []))],
     }),
@@ -63,7 +78,14 @@ function continueOutage(
   // An object that stalls has been stuck since the rollout last advanced.
   const isStalled = obstacles.some(({ reportedAs }) => reportedAs === "stalled");
   const hasUnreportedObstacle = obstacles.some(({ reportedAs }) => reportedAs === undefined);
+  const patienceMs = obstacles.reduce(
+    (least, each) => Math.min(least, each.patienceMs ?? Infinity),
+    Infinity,
+  );
   return {
+    ...(patienceMs < Infinity && {
+      urgentAtMs: Math.min(before?.urgentAtMs ?? Infinity, nowMs + patienceMs),
+    }),
     sinceMs: before?.sinceMs ?? (isStalled ? progressedAtMs : undefined) ?? nowMs,
     unreportedSinceMs: hasUnreportedObstacle ? (before?.unreportedSinceMs ?? nowMs) : undefined,
     sent: before?.sent,
@@ -80,7 +102,8 @@ export function findBlockedEventTime(
 ): number | undefined {
   if (outage === undefined || outage.sent === "new") return undefined;
   const sinceMs = outage.sent === "repeat" ? outage.unreportedSinceMs : outage.sinceMs;
-  return sinceMs === undefined ? undefined : sinceMs + deadlineMs;
+  if (sinceMs === undefined) return undefined;
+  return Math.min(sinceMs + deadlineMs, outage.urgentAtMs ?? Infinity);
 }
 
 export function describeRecovery(status: StackStatus, lastedMs: number): Change {

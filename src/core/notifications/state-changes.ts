@@ -1,3 +1,5 @@
+import type { ChangeLog } from "../changes/log.ts";
+import { listRolloutObjects } from "../changes/rollout-objects.ts";
 import type { Digest } from "../model/base/digest.ts";
 import { shortCommit } from "../model/base/text.ts";
 import type { Change } from "../report/documents/notification.ts";
@@ -250,10 +252,8 @@ export class StateChanges {
     ];
   }
 
-  #reportRollout(
-    { status, rollouts, listChildren }: StackView,
-    otherChanges: readonly Change[],
-  ): readonly Change[] {
+  #reportRollout(view: StackView, otherChanges: readonly Change[]): readonly Change[] {
+    const { status, rollouts } = view;
     if (!this.#settings.reportsRollouts || isStackOff(status)) return [];
     const before = this.#notified.rolledOut;
     if (status.rollback !== undefined && before !== undefined) {
@@ -262,7 +262,7 @@ export class StateChanges {
     }
     const rolledOut = findRolledOut(status, rollouts);
     if (rolledOut === undefined) return [];
-    const change = describeRollout(rolledOut, before, { status, rollouts, listChildren });
+    const change = describeRollout(rolledOut, before, view);
     // While the stack is out of sync, `rolledOut` comes from the newest rollout record. Keep
     // `before`, which may be newer, because a commit that changes nothing has no record.
     if (status.inSync || change !== undefined) this.#notified = { ...this.#notified, rolledOut };
@@ -324,7 +324,7 @@ function nameRolledOut(
 function describeRollout(
   { commit, isPartial, rollout }: RolledOut,
   before: RolledOut = { commit: "", rollout: 0 },
-  { status, rollouts, listChildren }: Pick<StackView, "status" | "rollouts" | "listChildren">,
+  { status, rollouts, log, listChildren }: StackView,
 ): Change | undefined {
   const completesPartialRollout = before.isPartial === true && isPartial === undefined;
   const isNew = commit !== before.commit && (status.inSync || rollout > before.rollout);
@@ -339,7 +339,7 @@ function describeRollout(
     commit,
     summary: `rolled out commit ${nameRolledOut({ status, rollouts }, commit, hasChangedObjects)}${exception}`,
     details: [
-      ...(hasChangedObjects ? listChanges(rollouts, listChildren?.()) : []),
+      ...(hasChangedObjects ? listChanges(rollouts, log, listChildren?.()) : []),
       ...(isPartial ? (status.children?.notInSync ?? []) : []).map(
         ({ name }) => `not in sync: ${name}`,
       ),
@@ -348,22 +348,33 @@ function describeRollout(
   };
 }
 
-/** The versions that the newest rollout changed, and each child that it changed with its versions. */
+/** What the newest rollout changed in the stack, and in each child. */
 function listChanges(
-  [newest, previous]: readonly RolloutRecord[],
+  rollouts: readonly RolloutRecord[],
+  ownLog: ChangeLog | undefined,
   children: readonly ChildRollout[] = [],
 ): readonly string[] {
+  const [newest, previous] = rollouts;
   if (newest === undefined) return [];
   const descendants = listDescendants(children);
   const caused = new Set(findChildRollouts(listSameSourceRollouts(descendants), newest, previous));
-  const childLines = descendants.flatMap(({ name, records: [record] }) =>
-    record?.outcome === "succeeded" && caused.has(record)
-      ? [[`child ${name}`, listVersions(record).join(", ")].filter(Boolean).join(": ")]
+  const childLines = descendants.flatMap(({ name, log, records }) =>
+    records[0]?.outcome === "succeeded" && caused.has(records[0])
+      ? [[`child ${name}`, listOwnChanges(records, log).join(", ")].filter(Boolean).join(": ")]
       : [],
   );
-  return [...listVersions(newest), ...childLines];
+  const ownLines = listOwnChanges(rollouts, ownLog);
+  // Details are limited, so a long list of objects must not push the children out.
+  return newest.versions.length > 0 ? [...ownLines, ...childLines] : [...childLines, ...ownLines];
 }
 
-function listVersions({ versions }: RolloutRecord): readonly string[] {
-  return versions.map((each) => `${each.id} ${describeVersionChange(each)}`);
+/** The versions that the newest rollout moved or, if there are none, the objects that it changed. */
+function listOwnChanges(
+  records: readonly RolloutRecord[],
+  log: ChangeLog | undefined,
+): readonly string[] {
+  const { versions = [] } = records[0] ?? {};
+  return versions.length > 0
+    ? versions.map((each) => `${each.id} ${describeVersionChange(each)}`)
+    : listRolloutObjects(records, log).map(({ id, change }) => `${id} ${change}`);
 }

@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { rootNameOf, type StackConfig } from "../../config/agent-config.ts";
 import { STRING_CHECKS } from "../../config/values/text.ts";
-import type { Problem } from "../../model/base/problem.ts";
+import { inConfiguration, type Problem } from "../../model/base/problem.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import type { ChildRecord, RecordedChild } from "../../state/records/child-record.ts";
 import type { Declaration, Declarations } from "../declarations/declarations.ts";
@@ -65,7 +65,7 @@ export function findStateConflict(
     owner === "foreign" ? "another stack, or the agent" : `a child of ${owner.parent}`;
   return {
     what: `the name ${name} is in use: ${stackObjectName(name)} belongs to ${ownerText}`,
-    expected: "another name, or this one in children.allow.stacks, in the agent's configuration",
+    ...inConfiguration("another name, or this one in children.allow.stacks"),
   };
 }
 

@@ -14,7 +14,7 @@ import { listSecretUses } from "../../config/secret-refs.ts";
 import { STRING_CHECKS } from "../../config/values/text.ts";
 import { isWithin } from "../../manifests/files/source-tree.ts";
 import { globToRegexSource } from "../../model/base/glob.ts";
-import type { Problem } from "../../model/base/problem.ts";
+import { inConfiguration, type Problem } from "../../model/base/problem.ts";
 import { textAt } from "../../model/object/json.ts";
 import type { Declaration } from "../declarations/declarations.ts";
 import { type ChildConfig, type ParsedDeclaration, setsKey } from "./inheritance.ts";
@@ -79,9 +79,11 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
     revision === "HEAD" && defaultBranch !== undefined ? `: HEAD is branch ${defaultBranch}` : "";
   return {
     what: `spec.source names another repository or ref than the parent's${headSuffix}`,
-    expected: hasSameRepository
-      ? "its URL in children.allow.repositories, in the agent's configuration"
-      : `${url} in children.allow.repositories, or in children.aliases if it is the parent's repository, in the agent's configuration`,
+    ...inConfiguration(
+      hasSameRepository
+        ? "its URL in children.allow.repositories"
+        : `${url} in children.allow.repositories, or in children.aliases if it is the parent's repository`,
+    ),
   };
 }
 
@@ -114,9 +116,11 @@ function checkServiceAccount({ parent, child }: ChildRequest): Denial | undefine
   if (mayChoose && isListedAccount(childAccount, serviceAccounts)) return undefined;
   return {
     what: `the service account ${childAccount} is not allowed`,
-    expected: mayChoose
-      ? "its name in children.allow.serviceAccounts, in the agent's configuration"
-      : `the parent's account, ${parentAccount}, or that account in children.allow.delegates, in the agent's configuration`,
+    ...inConfiguration(
+      mayChoose
+        ? "its name in children.allow.serviceAccounts"
+        : `the parent's account, ${parentAccount}, or that account in children.allow.delegates`,
+    ),
   };
 }
 
@@ -179,7 +183,7 @@ function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
   if (mayDisable || declared.own.apply.selfHeal !== false) return undefined;
   return {
     what: "spec.apply.selfHeal may not be false, because the parent has allowSkip: false",
-    expected: "self-healing, or allowSkip: true in the agent's configuration",
+    ...inConfiguration("self-healing, or allowSkip: true"),
   };
 }
 
@@ -206,8 +210,7 @@ function checkOwnAnalysis({ parent, child, declared }: ChildRequest): Denial | u
   if (analysis.length > 0 && parent.children?.allow.analysis !== true) {
     return {
       what: "spec.gates.analysis is not allowed",
-      expected:
-        "the checks in children.gates, or children.allow.analysis: true, in the agent's configuration",
+      ...inConfiguration("the checks in children.gates, or children.allow.analysis: true"),
     };
   }
   const allowedHeaders = new Set(
@@ -219,8 +222,9 @@ function checkOwnAnalysis({ parent, child, declared }: ChildRequest): Denial | u
   if (deniedHeader !== undefined) {
     return {
       what: `spec.gates.analysis may not set the header ${deniedHeader.name}`,
-      expected:
-        "the check in children.gates, or the header in children.allow.checkHeaders, in the agent's configuration",
+      ...inConfiguration(
+        "the check in children.gates, or the header in children.allow.checkHeaders",
+      ),
     };
   }
   const deniedRef = analysis
@@ -267,6 +271,7 @@ function checkVerification({ child, declared }: ChildRequest): Denial | undefine
   return {
     what: "a signature cannot be verified by identity without a trusted root",
     expected: `source.trustedRootFile in the agent's configuration${skip ?? ""}`,
+    needsConfiguration: true,
   };
 }
 
@@ -274,7 +279,7 @@ function checkIgnore({ parent, declared }: ChildRequest): Denial | undefined {
   if (parent.allowSkip || declared.own.ignore.length === 0) return undefined;
   return {
     what: "spec.ignore is not allowed, because the parent has allowSkip: false",
-    expected: "the rule in the parent's ignore, in the agent's configuration",
+    ...inConfiguration("the rule in the parent's ignore"),
   };
 }
 

@@ -1,6 +1,6 @@
 import type { MissingLogin, StackConfig } from "../../config/agent-config.ts";
 import { checkHostAndPort, findCredentials } from "../../config/values/network.ts";
-import type { Problem } from "../../model/base/problem.ts";
+import { inConfiguration, type Problem } from "../../model/base/problem.ts";
 import { textAt, valueAt } from "../../model/object/json.ts";
 import type { ToolObject } from "../tool.ts";
 
@@ -38,6 +38,6 @@ export function findMissingLogin(
 export function describeMissingLogin({ host, helper }: MissingLogin): Omit<Problem, "where"> {
   return {
     what: `Flux logs in to ${host} with a cloud identity, and source.credentials has no entry for it`,
-    expected: `{ host: ${host}, helper: ${helper} } in source.credentials, in the agent's configuration`,
+    ...inConfiguration(`{ host: ${host}, helper: ${helper} } in source.credentials`),
   };
 }

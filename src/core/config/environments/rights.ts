@@ -36,7 +36,11 @@ export function checkEnvironment(
   if (child.parent?.environment === undefined) return undefined;
   if (child.environments === undefined) {
     const expected = "children.pullRequests in the agent's configuration";
-    return { what: "environments for pull requests are not enabled", expected };
+    return {
+      what: "environments for pull requests are not enabled",
+      expected,
+      needsConfiguration: true,
+    };
   }
   if (parent.parent?.environment === undefined) return undefined;
   const denied = [

@@ -12,6 +12,8 @@ export interface Problem {
   readonly isSuggestion?: true;
   /** The input may be valid, but only a command with a cluster can tell. */
   readonly needsCluster?: true;
+  /** `expected` names a change of the agent's configuration, which a commit cannot make. */
+  readonly needsConfiguration?: true;
   readonly code?: FindingCode;
 }
 
@@ -31,6 +33,11 @@ export type FindingCode =
 /** The advice for a probable misspelling of one of the names. */
 export function didYouMean(...names: string[]): Pick<Problem, "expected" | "isSuggestion"> {
   return { expected: `did you mean "${names.join('" or "')}"?`, isSuggestion: true };
+}
+
+/** The advice for what only the administrator can allow. */
+export function inConfiguration(setting: string): Pick<Problem, "expected" | "needsConfiguration"> {
+  return { expected: `${setting}, in the agent's configuration`, needsConfiguration: true };
 }
 
 /** A problem as one sentence, without its location. */

@@ -2,6 +2,7 @@ import { type Denial, findMissingRule, parseDenial } from "../../model/base/deni
 import type { ErrorStatus } from "../../state/status/status-document.ts";
 
 type RequestError = Pick<ErrorStatus, "message" | "tenant">;
+type StackDenial = Denial & { readonly isTenant: boolean };
 
 const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 
@@ -37,15 +38,25 @@ export function describeMissingPermissions(
   errors: readonly RequestError[],
   ref?: string,
 ): readonly string[] {
-  const denials = errors.flatMap(({ message, tenant }) => {
-    const denial = parseDenial(message);
-    return denial === undefined ? [] : [{ ...denial, isTenant: tenant === true }];
-  });
+  const denials = findDenials(errors);
   return [...Map.groupBy(denials, ({ user }) => user)].map(([user, userDenials]) => {
     const actions = [...new Set(userDenials.map(({ action }) => action))].toSorted();
     const omittedCount = actions.length - ACTIONS_MAX;
     const actionsText = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;
     return `${user} may not ${actionsText} (forbidden). ${adviceFor(user, userDenials, ref === undefined ? [] : [ref])}`;
+  });
+}
+
+/** The next step for the first RBAC denial among a stack's errors, if there is one. */
+export function adviseOnDenials(errors: readonly RequestError[]): string | undefined {
+  const [first] = findDenials(errors);
+  return first && `run ${remedyFor(first.user, first.isTenant, [])}`;
+}
+
+function findDenials(errors: readonly RequestError[]): readonly StackDenial[] {
+  return errors.flatMap(({ message, tenant }) => {
+    const denial = parseDenial(message);
+    return denial === undefined ? [] : [{ ...denial, isTenant: tenant === true }];
   });
 }
 
@@ -66,26 +77,25 @@ export function installCommand(refs: readonly string[]): string {
   return withRefs("lockstep install", refs);
 }
 
-/**
- * `lockstep install` grants rights only to the agent's account. For any other user, including a
- * stack's own service account (`isTenant`), `lockstep check` lists the rules.
- */
-function adviceFor(
-  user: string,
-  denials: readonly (Denial & { readonly isTenant: boolean })[],
-  refs: readonly string[],
-): string {
+function adviceFor(user: string, denials: readonly StackDenial[], refs: readonly string[]): string {
   const [rule, ...otherRules] = new Set(denials.map((each) => each.rule));
   const alternative =
     rule === undefined || otherRules.length > 0
       ? ""
       : `, or add the rule ${rule} that is bound to this user`;
+  const isTenant = denials.some((each) => each.isTenant);
+  return `Run ${remedyFor(user, isTenant, refs)}${alternative}`;
+}
+
+/**
+ * `lockstep install` grants rights only to the agent's account. For any other user, including a
+ * stack's own service account (`isTenant`), `lockstep check` lists the rules.
+ */
+function remedyFor(user: string, isTenant: boolean, refs: readonly string[]): string {
   const isServiceAccount = user.startsWith(SERVICE_ACCOUNT_PREFIX);
-  if (isServiceAccount && !denials.some(({ isTenant }) => isTenant)) {
-    return `Run ${installCommand(refs)} and apply its output${alternative}`;
-  }
+  if (isServiceAccount && !isTenant) return `${installCommand(refs)} and apply its output`;
   const checkCommand = isServiceAccount ? "lockstep check" : "lockstep check --self";
-  return `Run ${withRefs(checkCommand, refs)} and grant what it lists${alternative}`;
+  return `${withRefs(checkCommand, refs)} and grant what it lists`;
 }
 
 function withRefs(command: string, refs: readonly string[]): string {

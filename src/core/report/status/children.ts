@@ -100,7 +100,12 @@ export function summarizeChildren(
       })),
     rejected: rejected
       .slice(0, LISTED_CHILDREN_MAX)
-      .map(({ where, what, expected }) => ({ where, what, expected })),
+      .map(({ where, what, expected, needsConfiguration }) => ({
+        where,
+        what,
+        expected,
+        ...(needsConfiguration && { needsConfiguration }),
+      })),
     ...(warnings.length > 0 && { warnings: warnings.slice(0, LISTED_CHILDREN_MAX) }),
   };
 }

@@ -20,7 +20,20 @@ import { approveCommand, findOpenApproval, type NoteParts } from "../messages/in
 import { type Advice, joinAdvice, withCommand } from "./advice.ts";
 import { asClause } from "./repairs.ts";
 
-export const CORRECT_ERRORS = "correct the errors in Git, and push again";
+/** What to do about a stack's validation errors and rejected declarations. */
+export function adviseOnErrors({ children, problems }: StackStatus): string {
+  return (
+    adviseOnConfiguration([...problems, ...(children?.rejected ?? [])]) ??
+    "correct the errors in Git, and push again"
+  );
+}
+
+/** What to do if Git asks only for what the administrator has not allowed. */
+export function adviseOnConfiguration(problems: StackStatus["problems"]): string | undefined {
+  return problems.length > 0 && problems.every(({ needsConfiguration }) => needsConfiguration)
+    ? "allow it in the agent's configuration, as the error says, or take it out of Git"
+    : undefined;
+}
 
 /** What to do about an invalid commit, a suspension, a wait, a difference from Git, or a question to a user. */
 export function adviseOnHolds(stack: StackStatus): Advice | undefined {
@@ -34,7 +47,7 @@ export function adviseOnHolds(stack: StackStatus): Advice | undefined {
 }
 
 function adviseOnHold(stack: StackStatus): Advice | undefined {
-  if (isTipRejected(stack) && stack.tip !== "") return { parts: [CORRECT_ERRORS] };
+  if (isTipRejected(stack) && stack.tip !== "") return { parts: [adviseOnErrors(stack)] };
   const { name, suspended } = stack;
   if (suspended && suspended.manual !== true) {
     return adviseOnSuspension(name, suspended.inheritedFrom);

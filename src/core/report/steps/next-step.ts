@@ -9,7 +9,7 @@ import type { Triaged } from "../../state/verdict/triage.ts";
 import { deadlineText } from "../messages/incidents.ts";
 import { type Advice, joinAdvice } from "./advice.ts";
 import { adviseOnFailure } from "./failures.ts";
-import { adviseOnFinalizer, adviseOnHolds, CORRECT_ERRORS } from "./holds.ts";
+import { adviseOnErrors, adviseOnFinalizer, adviseOnHolds } from "./holds.ts";
 
 /**
  * A stack's next step, for the list, its page and `lockstep status`. It follows from who must act, so it
@@ -51,15 +51,15 @@ function pointToOtherTeam({ faults = [], objects }: StackStatus): Advice | undef
     : undefined;
 }
 
-const REASON_STEPS: Readonly<Partial<Record<Reason, string>>> = {
-  ManifestInvalid: CORRECT_ERRORS,
-  DeclarationRejected: CORRECT_ERRORS,
-  Unobserved: "check that an agent runs the stack",
+const REASON_STEPS: Readonly<Partial<Record<Reason, (status: StackStatus) => string>>> = {
+  ManifestInvalid: adviseOnErrors,
+  DeclarationRejected: adviseOnErrors,
+  Unobserved: () => "check that an agent runs the stack",
 };
 
 function adviseOnReason(status: StackStatus): Advice | undefined {
   const [reason] = assess(status).reasons;
-  const step = reason && REASON_STEPS[reason];
+  const step = reason && REASON_STEPS[reason]?.(status);
   return step === undefined ? undefined : { parts: [step] };
 }
 

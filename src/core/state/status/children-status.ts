@@ -48,7 +48,14 @@ export const childrenSchema = z.object({
   /**
    * Declarations whose name is invalid or in use, or that exceed a limit. The list is truncated.
    */
-  rejected: z.array(z.object({ where: z.string(), what: z.string(), expected: z.string() })),
+  rejected: z.array(
+    z.object({
+      where: z.string(),
+      what: z.string(),
+      expected: z.string(),
+      needsConfiguration: z.literal(true).exactOptional(),
+    }),
+  ),
   /**
    * The objects of Flux or Argo CD that are left out, and their fields that are ignored. The list
    * is truncated.

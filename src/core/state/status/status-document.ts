@@ -414,6 +414,8 @@ const validationError = z.object({
   expected: z.string(),
   /** `expected` is a complete question that suggests a spelling. */
   isSuggestion: z.literal(true).exactOptional(),
+  /** `expected` names a change of the agent's configuration. */
+  needsConfiguration: z.literal(true).exactOptional(),
 });
 
 const apiError = z.object({

@@ -133,13 +133,8 @@ describe("a stack that cannot deploy within its progress deadline sends one `blo
       (agent: Agent) =>
         agent.commit({ "apps/a/x.yaml": configMapText("a", "2", WAITS_FOR_MISSING_TARGET) }),
     ],
-    [
-      "a held prune",
-      /prune of ConfigMap\/shop\/sky is held/,
-      (agent: Agent) => agent.commit({ [SKY_PATH]: null }),
-    ],
   ])("because of %s", async (_, reason, causeFailure) => {
-    const agent = await runAgent({ prune: { limit: { objects: 0, percent: 0 } } });
+    const agent = await runAgent();
     causeFailure(agent);
     expect(await agent.sentWithin(DEADLINE_MS - 10_000)).toEqual([]);
     // The time before a restart counts towards the deadline.

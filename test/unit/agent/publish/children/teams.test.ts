@@ -43,7 +43,14 @@ describe("a receiver that selects stacks", () => {
     expect(await takeMessages()).toMatchObject([
       [],
       [{ event: "rolled-out", stack: "search", commit }],
-      [{ event: "rolled-out", stack: "prod", commit, details: ["child search"] }],
+      [
+        {
+          event: "rolled-out",
+          stack: "prod",
+          commit,
+          details: ["child search: ConfigMap/search/a changed"],
+        },
+      ],
     ]);
   });
 

@@ -240,7 +240,7 @@ test("a child's own window defers its parent, and its sibling's rollout is annou
     {
       commit,
       summary: expect.stringContaining("except"),
-      details: ["child db", "not in sync: web"],
+      details: ["child db: ConfigMap/db/a changed", "not in sync: web"],
     },
     {
       commit,
