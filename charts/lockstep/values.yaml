@@ -16,6 +16,8 @@ credentials:
 rbac:
   # Grants everything in the whole cluster, as `lockstep install --rbac cluster` does, instead of the rules below.
   clusterWide: false
+  # Records that the rules below come from `lockstep install --rbac namespaces`, so that the next `install` keeps that choice.
+  namespaceWide: false
   # Rules of the ClusterRole.
   cluster: []
   # Rules of the Role in each namespace. The namespaces must exist.

@@ -22,6 +22,9 @@ metadata:
   namespace: {{ . | quote }}
   {{- end }}
   {{- include "lockstep.labels" $ | nindent 2 }}
+    {{- if and (empty $namespace) (eq (toString $.Values.rbac.namespaceWide) "true") }}
+    install.lockstep.dev/rbac: namespaces
+    {{- end }}
 rules: {{- toYaml $rules | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -504,7 +504,7 @@ export const COMMANDS = {
     description: "print the manifests and roles that run the agent in the cluster",
     options: [
       ["--image <image>", "the agent's container image"],
-      ["--rbac <roles>", "derived (at first): what the manifests need; cluster: everything"],
+      ["--rbac <roles>", "derived (at first), namespaces (any kind in them) or cluster (all)"],
       ["--ingress <class>", "add an Ingress of this class for agent.pageUrl; needs agent.auth"],
       ["--record-users", "add an admission policy, so that drift names the person who made it"],
       ["--run-as-user <id>", "the pod's user id and fsGroup; none lets OpenShift assign them"],

@@ -3,12 +3,14 @@ import { isLabelKey, isLabelValue, OWN_LABELS } from "../../core/config/values/l
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { CommandLine } from "./command-line.ts";
 
+export const RBAC_CHOICES = ["derived", "namespaces", "cluster"] as const;
+
 /** The options of `install` that a later `install` keeps. */
 export function readInstallChoices(line: CommandLine): InstallChoices {
   const user = line.text("runAsUser");
   return {
     image: line.text("image"),
-    rbac: (["cluster", "derived"] as const).find((each) => each === line.text("rbac")),
+    rbac: RBAC_CHOICES.find((each) => each === line.text("rbac")),
     ingressClass: line.text("ingress"),
     recordsUsers: line.has("recordUsers") || undefined,
     runAsUser: user === undefined || user === "none" ? user : Number(user),

@@ -3,7 +3,7 @@ import { parseDuration } from "../../core/model/values/duration.ts";
 import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
 import type { CommandDefinition } from "./definitions.ts";
-import { findPlatformProblems } from "./platform-options.ts";
+import { findPlatformProblems, RBAC_CHOICES } from "./platform-options.ts";
 
 const COMMIT = {
   noun: "commit SHA",
@@ -87,8 +87,11 @@ function validateRbac(line: CommandLine): readonly Problem[] {
   if (line.text("rbac") === "cluster") {
     return line.exclude(["ref"], "--rbac cluster, which covers every commit");
   }
-  const expected = "derived or cluster";
-  return line.check("rbac", { noun: "value", test: (value) => value === "derived", expected });
+  return line.check("rbac", {
+    noun: "value",
+    test: (value) => RBAC_CHOICES.some((each) => each === value),
+    expected: "derived, namespaces or cluster",
+  });
 }
 
 function validateConfirmation(line: CommandLine, key: string, purpose: string): readonly Problem[] {

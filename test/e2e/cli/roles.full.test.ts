@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parse, parseAllDocuments, stringify } from "yaml";
 import { CREDENTIALS_FOLDER } from "../../../src/core/config/install/pod-config.ts";
-import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
-import { openWorkspace } from "../../support/cli/workspace.ts";
+import { openInstallation, TOKEN } from "../../support/cli/installation.ts";
+import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import {
   admin,
   describeReal,
@@ -14,19 +14,16 @@ import {
 import { openPreviewedStack } from "../../support/forge/preview-stack.ts";
 import { useGitea } from "../../support/forge/use-gitea.ts";
 import { git } from "../../support/git/git-repository.ts";
-import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
   configMapManifest,
   manifestFiles,
   service,
 } from "../../support/manifests/kube-manifests.ts";
-import { pathWith } from "../../support/real/programs.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
-const TOKEN = "git-t0ken-of-the-test";
 const SETTINGS = configMapManifest("settings", { a: "1" });
 const ROLE = {
   apiVersion: "rbac.authorization.k8s.io/v1",
@@ -34,56 +31,6 @@ const ROLE = {
   metadata: { name: "web" },
   rules: [{ apiGroups: [""], resources: ["endpoints"], verbs: ["get"] }],
 };
-
-/** A repository on a server, and commands that run as the administrator or as the installed agent. */
-async function openInstallation() {
-  const workspace = await openWorkspace();
-  const { folder, agentNamespace } = workspace;
-  const server = await startGitServer({ root: folder, token: TOKEN });
-  onTestFinished(async () => {
-    await server.close();
-    await workspace.close();
-  });
-  const source = { url: `${server.url}/repository.git`, tokenEnv: "GIT_TOKEN" };
-  await workspace.configure({ source });
-  const env = { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH: pathWith("kustomize") };
-  const account = `system:serviceaccount:${agentNamespace}:lockstep`;
-  const agentKubeconfig = join(folder, "agent.kubeconfig");
-  async function run(commandLine: string) {
-    return lockstep(commandLine.split(" "), { folder, env });
-  }
-  return {
-    workspace,
-    source,
-    env,
-    account,
-    agentKubeconfig,
-    run,
-    runAsAgent: async (commandLine: string) =>
-      run(`${commandLine} --kubeconfig ${agentKubeconfig}`),
-    install: async (flags = "") => {
-      const result = await run(`install --image registry.example/lockstep:1 ${flags}`.trim());
-      expect(result).toMatchObject({ code: 0 });
-      expect(await kubectl(["apply", "-f", "-"], { input: result.stdout })).toMatchObject({
-        code: 0,
-      });
-      const { stdout } = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
-      await writeKubeconfig(agentKubeconfig, { ...realCluster(), token: stdout.trim() });
-      return result;
-    },
-    isAgentAllowed: async (request: string) => {
-      const { stdout } = await kubectl(["auth", "can-i", ...request.split(" "), "--as", account]);
-      return stdout === "yes\n";
-    },
-    /** Commits to a new branch on top of `base`, and resets main to `base`. */
-    propose: async (branch: string, files, base: string) => {
-      const commit = await workspace.commit(files, base);
-      await git(workspace.repository, ["update-ref", `refs/heads/${branch}`, commit]);
-      await workspace.reset(base);
-      return commit;
-    },
-  };
-}
 
 function linesWith(text: string, output: string): readonly string[] {
   return output.split("\n").filter((line) => line.includes(text));

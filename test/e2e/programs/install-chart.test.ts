@@ -83,6 +83,7 @@ describe.each(["helm", "helm3"])("the chart with %s", (helm) => {
     MINIMAL_INSTALL,
     FULL_INSTALL,
     CLUSTER_WIDE_INSTALL,
+    { ...FULL_INSTALL, isNamespaceWide: true },
     LOGIN_INSTALL,
     PLATFORM_INSTALL,
     { ...MINIMAL_INSTALL, runAsUser: 1_000_680_000 },

@@ -112,7 +112,7 @@ export async function runFakeCommand(
       requireSupportedVersion: async () => undefined,
       listResources: async () => [...RESOURCES, ...resources],
       findUser: async () => "alice",
-      isAllowed: async () => true,
+      isAllowed: async (permission) => cluster.allows(permission),
     }),
     temporaryFolder: async () => "/unused",
     version: "0.0.0-test",

@@ -18,6 +18,7 @@ import { type AccessRule, type AccessRules, APPLY, READ, SECRET, WATCH } from ".
 import type { ChartReads } from "./charts.ts";
 
 const LEASE = parseKind("Lease.coordination.k8s.io");
+export const DIGEST_KEYS_NAME = "lockstep-digest-keys";
 
 interface StateInputs extends ChartReads {
   readonly stack: StackConfig;
@@ -45,7 +46,7 @@ export function stateAccess(
     { ...editsSecretRef(stack.name, namespace).id, verbs: SECRET_VERBS, isOptional: true },
   ];
   if (needsDigestKeys) {
-    accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
+    accessRules.push({ ...SECRET, namespace, name: DIGEST_KEYS_NAME, verbs: READ });
   }
   if (needsInputsSecret) accessRules.push({ ...inputsSecretId(stateId), verbs: ["get", "patch"] });
   // RBAC cannot limit `create` by name.
@@ -81,7 +82,7 @@ export function revisionAccess(
   return [
     ...rules,
     { ...secrets, name, verbs: SECRET_VERBS },
-    { ...secrets, name: "lockstep-digest-keys", verbs: ["get", ...APPLY] },
+    { ...secrets, name: DIGEST_KEYS_NAME, verbs: ["get", ...APPLY] },
     ...(declaresChildren(stack) ? [{ ...secrets, verbs: ["list"] }] : []),
   ];
 }
@@ -95,7 +96,7 @@ export function childAccess(stack: StackConfig, namespace: string): AccessRules 
   return [
     { ...parseKind("ConfigMap"), namespace, verbs: [...READ, ...APPLY, "delete"] },
     { ...SECRET, namespace, verbs: ["get", ...APPLY, "delete"] },
-    { ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ },
+    { ...SECRET, namespace, name: DIGEST_KEYS_NAME, verbs: READ },
     ...(stack.children?.allow.serviceAccounts ?? []).flatMap(impersonationAccess),
     ...(stack.environments
       ? [

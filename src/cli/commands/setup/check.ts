@@ -13,6 +13,7 @@ import {
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { installName } from "../../../core/config/install/manifests.ts";
 import {
+  EVERY_KIND,
   EVERY_PERMISSION,
   minimalPermissions,
   type Permission,
@@ -26,7 +27,7 @@ import {
   type Problem,
 } from "../../../core/model/base/problem.ts";
 import { shellQuote } from "../../../core/model/base/shell-quote.ts";
-import { countText, shortCommit } from "../../../core/model/base/text.ts";
+import { countText, listText, shortCommit } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { describeApiError } from "../../../core/report/messages/errors.ts";
 import { installCommand } from "../../../core/report/messages/permissions.ts";
@@ -43,6 +44,7 @@ import { type Line, paintLines } from "../../terminal/line.ts";
 import { runAnalysisOnce } from "./analysis.ts";
 import { StacksByRef } from "./commits.ts";
 import { findOpenDefaults, type OpenDefault } from "./open-defaults.ts";
+import { readPromotedContents } from "./promoted.ts";
 import {
   adaptToWorkstation,
   type CommitContent,
@@ -142,7 +144,9 @@ async function checkAll(
     selectedNames.has(rootNameOf(stack)),
   );
   const allContents = [...contents, ...removedChildren];
-  const permissionFindings = await checkPermissions(command, allContents, stacksByRef);
+  const roots = config.stacks.filter(({ name }) => selectedNames.has(name));
+  const { contents: upcoming } = await readPromotedContents(roots, stacksByRef);
+  const permissionFindings = await checkPermissions(command, allContents, stacksByRef, upcoming);
   return withFindings([...checks, ...permissionFindings]);
 }
 
@@ -274,18 +278,23 @@ export async function findMissingRights(
   return denied.map(({ message }) => message);
 }
 
+/** @param upcoming What a promotion will bring. A right that only this needs is recommended, not required. */
 async function checkPermissions(
   command: Pick<CheckCommand, "isSelf" | "refs" | "user">,
-  contents: readonly StackContent[],
+  current: readonly StackContent[],
   stacksByRef: StacksByRef,
+  upcoming: readonly StackContent[] = [],
 ): Promise<readonly Finding[]> {
+  const contents = [...current, ...upcoming];
   const { config, context } = stacksByRef;
   const inspector = await context.inspect(config);
   const resources = await findApiResources(contents, stacksByRef);
-  const requiredPermissions = contents.map((each) => ({
-    stack: each.stack,
-    ...permissionsOf(each, config.agent, resources, contents),
-  }));
+  const requiredPermissions = contents.map((each) => {
+    const { agent, tenant } = permissionsOf(each, config.agent, resources, contents);
+    return upcoming.includes(each)
+      ? { stack: each.stack, agent: agent.map(asOptional), tenant: tenant.map(asOptional) }
+      : { stack: each.stack, agent, tenant };
+  });
   const findings = [
     await runCheck({ check: "permissions" }, async () => {
       const user = command.isSelf
@@ -319,6 +328,10 @@ async function checkPermissions(
     );
   }
   return findings;
+}
+
+function asOptional(permission: Permission): Permission {
+  return { ...permission, isOptional: true };
 }
 
 /**
@@ -365,8 +378,7 @@ async function reviewPermissions(
   const denied = needed.filter((_, index) => allowed[index] !== true);
   const userLabel = user ?? "the current user";
   if (denied.length === 0) {
-    const hasEveryRight = await inspector.isAllowed(EVERY_PERMISSION, user);
-    const suffix = hasEveryRight ? ", and cluster-wide rights for any later commit" : "";
+    const suffix = await describeWiderRights(needed, user, inspector);
     return ok(`${userLabel} has all ${needed.length} permissions${suffix}`);
   }
   const isOptional = denied.every((each) => each.isOptional === true);
@@ -375,6 +387,27 @@ async function reviewPermissions(
     message: `${userLabel} lacks ${countText(denied.length, isOptional ? "recommended permission" : "permission")}`,
     missing: [...rulesByNamespace(denied)].map(([namespace, rules]) => ({ namespace, rules })),
   };
+}
+
+/** The most namespaces that a finding names. */
+const NAMESPACES_MAX = 5;
+
+async function describeWiderRights(
+  needed: readonly Permission[],
+  user: string | undefined,
+  inspector: ClusterInspector,
+): Promise<string> {
+  if (await inspector.isAllowed(EVERY_PERMISSION, user)) {
+    return ", and cluster-wide rights for any later commit";
+  }
+  const namespaces = [...new Set(needed.map(({ namespace }) => namespace))].filter(Boolean);
+  const allowed = await Promise.all(
+    namespaces.map(async (namespace) =>
+      inspector.isAllowed({ ...EVERY_KIND, namespace, verb: "create" }, user),
+    ),
+  );
+  const wide = namespaces.filter((_, index) => allowed[index]);
+  return wide.length === 0 ? "" : `, and rights for any kind in ${listText(wide, NAMESPACES_MAX)}`;
 }
 
 function ok(message: string): CheckResult {

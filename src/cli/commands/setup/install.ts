@@ -57,7 +57,8 @@ export async function printInstall(
   await requireOwnCluster(config, inspector.cluster);
   const options = await resolveOptions(command, config, inspector.cluster);
   if (!options.ok) return showValidationErrors(command, options.problems, commandContext);
-  const { choices, ingress, userPolicy, wasClusterWide } = options.value;
+  const { choices, ingress, userPolicy, wasClusterWide, wideRoles } = options.value;
+  const isNamespaceWide = choices.rbac === "namespaces";
   const settings: Omit<Installation, "rules"> = {
     ...choices,
     ...podConfigOf(configFileResult.value ?? "", config),
@@ -66,12 +67,13 @@ export async function printInstall(
     image: choices.image ?? `lockstep:${commandContext.version}`,
     ingress,
     userPolicy,
+    isNamespaceWide,
   };
   async function print(rules: Installation["rules"]): Promise<readonly JsonObject[]> {
     const absent = await findMissingNamespaces(namespacesOf(rules), inspector.cluster);
     return objectsOf({ ...settings, rules }, absent);
   }
-  const request = { refs: command.refs, revokesClusterRights: wasClusterWide, print };
+  const request = { refs: command.refs, isNamespaceWide, wideRoles, wasClusterWide, print };
   const roles =
     choices.rbac === "cluster"
       ? ({ ok: true, value: clusterWideRoles(config) } as const)

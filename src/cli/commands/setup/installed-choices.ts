@@ -14,16 +14,24 @@ import {
   roleName,
 } from "../../../core/config/install/manifests.ts";
 import { ingressSettingsOf } from "../../../core/config/install/page.ts";
-import { RBAC_GROUP } from "../../../core/config/install/rbac.ts";
+import { coversEveryKind, RBAC_GROUP } from "../../../core/config/install/rbac.ts";
 import { POLICY_KIND, POLICY_VERSIONS } from "../../../core/config/install/user-policy.ts";
+import { OWN_LABELS } from "../../../core/config/values/labels.ts";
+import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
-import type { JsonObject } from "../../../core/model/object/json.ts";
+import { type JsonObject, listAt } from "../../../core/model/object/json.ts";
+import { idOf } from "../../../core/model/object/live-object.ts";
 import { apiVersionOf, type ObjectId, objectKey } from "../../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 
 interface ResolvedOptions extends Pick<Installation, "ingress" | "userPolicy"> {
   readonly choices: InstallChoices;
+  /**
+   * The namespaces in which an earlier `--rbac` has granted more than Git needs. The empty one stands for the
+   * ClusterRole.
+   */
+  readonly wideRoles: readonly string[];
   /** Whether the installed agent has the roles of `--rbac cluster`. */
   readonly wasClusterWide: boolean;
   readonly notes: readonly string[];
@@ -54,10 +62,27 @@ export async function resolveOptions(
     choices,
     ingress: ingress.ok ? ingress.value : undefined,
     userPolicy: choices.recordsUsers && version ? { version, manager } : undefined,
+    wideRoles: installed.choices.rbac ? ["", ...(await findWideNamespaces(config, cluster))] : [],
     wasClusterWide: installed.choices.rbac === "cluster",
     notes: describeChoices(installed, given, choices),
   };
   return { ok: true, value };
+}
+
+/** The namespaces whose Role grants the agent every kind. @throws {ClusterError} */
+async function findWideNamespaces(
+  config: AgentConfig,
+  cluster: ClusterPort,
+): Promise<readonly string[]> {
+  const agent = { name: installName(config), namespace: config.agent.namespace };
+  const [nameLabel, instanceLabel] = OWN_LABELS;
+  const labelSelector = `${nameLabel}=${agent.name},${instanceLabel}=${agent.namespace}`;
+  const roles = await cluster
+    .list({ apiVersion: `${RBAC_GROUP}/v1`, kind: "Role", namespace: "", name: "", labelSelector })
+    .catch(tolerate(ClusterError, "forbidden"));
+  return (roles ?? [])
+    .filter((each) => idOf(each).name === roleName(agent) && coversEveryKind(listAt(each, "rules")))
+    .map((each) => idOf(each).namespace);
 }
 
 async function findPolicyVersion(cluster: ClusterPort): Promise<string | undefined> {

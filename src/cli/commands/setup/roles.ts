@@ -1,17 +1,25 @@
+import { namespaceWidePermissionsOf } from "../../../agent/operations/install/namespace-roles.ts";
 import { permissionsOf, type StackContent } from "../../../agent/operations/install/permissions.ts";
 import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { predecessorsOf } from "../../../core/compat/tools/tools.ts";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { type Installation } from "../../../core/config/install/manifests.ts";
-import { EVERY_PERMISSION, rulesByNamespace } from "../../../core/config/install/rbac.ts";
+import {
+  coversEveryKind,
+  EVERY_PERMISSION,
+  rulesByNamespace,
+} from "../../../core/config/install/rbac.ts";
+import { SourceError } from "../../../core/model/base/errors.ts";
 import {
   describeValidationError,
   type Parsed,
   type Problem,
 } from "../../../core/model/base/problem.ts";
+import { listText } from "../../../core/model/base/text.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { StacksByRef } from "./commits.ts";
+import { readPromotedContents } from "./promoted.ts";
 import { hasInstallation, readUnlessAwaitingOutput, withInstallation } from "./self-management.ts";
 import {
   findApiResources,
@@ -22,6 +30,9 @@ import {
   readStackContents,
   requireRefs,
 } from "./stack-content.ts";
+
+/** The most namespaces that a note names. */
+const NAMESPACES_MAX = 20;
 
 /** The roles that `install` prints. */
 interface Roles {
@@ -93,13 +104,17 @@ function describeReadFailures(contents: readonly StackContent[]): readonly strin
 /** What `install` is asked for. */
 interface RoleRequest {
   readonly refs: readonly string[];
-  readonly revokesClusterRights: boolean;
+  readonly isNamespaceWide: boolean;
+  /** The namespaces of the installed roles that must be replaced, even by empty ones. */
+  readonly wideRoles: readonly string[];
+  readonly wasClusterWide: boolean;
   /** The objects that `install` prints with these rules. */
   readonly print: (rules: Roles["rules"]) => Promise<readonly JsonObject[]>;
 }
 
 /**
- * The roles that the stacks need now, at each of `refs`, for a rollback, and after a switch from Flux or Argo CD.
+ * The roles that the stacks need now, at each of `refs`, for a rollback, after a promotion, and after a switch
+ * from Flux or Argo CD.
  * @throws {AgentError}
  */
 export async function deriveRoles(
@@ -124,10 +139,18 @@ export async function deriveRoles(
     ...needs.value.notes,
     mayGrant &&
       "Git contains roles or bindings, so any user who can commit can grant permissions. Review the bind and escalate rules.",
-    request.revokesClusterRights &&
+    request.isNamespaceWide && describeWideNamespaces(rules),
+    request.wasClusterWide &&
       "This revokes the agent's cluster-wide rights. To keep them, use --rbac cluster.",
   ].filter((note) => note !== false);
   return { ok: true, value: { rules, namespaces: namespacesOf(rules), notes } };
+}
+
+function describeWideNamespaces(rules: Roles["rules"]): string {
+  const names = [...rules].flatMap(([namespace, each]) => (coversEveryKind(each) ? namespace : []));
+  return names.length === 0
+    ? "--rbac namespaces adds nothing: it leaves out the agent's namespace, kube-*, and stacks with a serviceAccount or allow.kinds."
+    : `The agent gets every kind in these namespaces, and so does anyone who can commit: ${listText(names, NAMESPACES_MAX)}.`;
 }
 
 export function namespacesOf(rules: Roles["rules"]): readonly string[] {
@@ -150,8 +173,17 @@ async function readNeeds(
   const { config, context } = stacksByRef;
   const stacks = await stacksByRef.list(refs);
   const removed = await readRemovedChildren(stacks, stacksByRef);
+  const promoted = await readPromotedContents(config.stacks, stacksByRef);
   async function read(stack: StackConfig) {
-    const result = await readUnlessAwaitingOutput(stack, refs, stacksByRef);
+    const reading = readUnlessAwaitingOutput(stack, refs, stacksByRef);
+    const isPromotedTo = promoted.contents.some((each) => each.stack.name === stack.name);
+    const result = await reading.catch((error: unknown) => {
+      // The first promotion creates the branch.
+      if (isPromotedTo && error instanceof SourceError && error.code === "no-such-branch") {
+        return { ok: true, value: [] } as const;
+      }
+      throw error;
+    });
     // A child without a known declaration would lose its rights.
     const hasUnknownChild = removed.some((each) => each.stack.parent?.name === stack.name);
     if (result?.ok !== false || refs.length > 0 || hasUnknownChild) return result;
@@ -179,6 +211,7 @@ async function readNeeds(
   const contents = [
     ...rendered,
     ...rollbackContents,
+    ...promoted.contents,
     ...(await readAsEmptyStacks(unrenderedStacks, stacksByRef)),
     ...awaiting,
     ...removed,
@@ -189,6 +222,7 @@ async function readNeeds(
       ({ stack: { name, source } }) =>
         `Stack ${name} has no folder ${source.path} in Git yet, so it gets the roles to manage this output.`,
     ),
+    ...promoted.notes,
     ...unrendered.map(describeStackWithoutRoles),
     ...describeReadFailures(contents),
   ];
@@ -202,22 +236,23 @@ async function readNeeds(
  */
 async function deriveRules(
   { contents, selfManaging }: Needs,
-  { print, revokesClusterRights }: RoleRequest,
+  { isNamespaceWide, print, wideRoles }: RoleRequest,
   stacksByRef: StacksByRef,
 ): Promise<{ readonly rules: Roles["rules"]; readonly mayGrant: boolean }> {
   const { config } = stacksByRef;
   const resources = await findApiResources(contents, stacksByRef);
-  // `kubectl apply` deletes nothing, so the ClusterRole (the key "") is printed even if it has no rules.
-  const revoked: Roles["rules"] = new Map(revokesClusterRights ? [["", []]] : []);
+  // `kubectl apply` deletes nothing, so a wide role is printed even if it has no rules left.
+  const revoked: Roles["rules"] = new Map(wideRoles.map((namespace) => [namespace, []]));
   let printedRules: Roles["rules"] | undefined;
   for (;;) {
     const printed = printedRules === undefined ? [] : await print(printedRules);
     const all = contents.map((each) =>
       selfManaging.includes(each) ? withInstallation(each, printed, config) : each,
     );
-    const permissions = all.flatMap(
-      (each) => permissionsOf(each, config.agent, resources, all).agent,
-    );
+    const permissions = all.flatMap((each) => [
+      ...permissionsOf(each, config.agent, resources, all).agent,
+      ...(isNamespaceWide ? namespaceWidePermissionsOf(each, config.agent) : []),
+    ]);
     const rules = new Map([...revoked, ...rulesByNamespace(permissions)]);
     if (selfManaging.length === 0 || rules.size <= (printedRules?.size ?? 0)) {
       return {

@@ -198,7 +198,7 @@ async function readState(
 }
 
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
-async function readStackContent(
+export async function readStackContent(
   requestedStack: StackConfig,
   stacksByRef: StacksByRef,
   ref?: string | ChildRef,

@@ -9,7 +9,7 @@ import {
 } from "../../model/object/json.ts";
 import { labelOf } from "../../model/object/live-object.ts";
 import { OWN_LABELS } from "../values/labels.ts";
-import { DEFAULT_USER_ID, type PlatformSettings } from "./manifests.ts";
+import { DEFAULT_USER_ID, type PlatformSettings, RBAC_LABEL } from "./manifests.ts";
 import { grantsEverything } from "./rbac.ts";
 
 type Pairs = Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ type Pairs = Readonly<Record<string, string>>;
 /** What the options of `install` choose. `undefined` leaves a choice open. */
 export interface InstallChoices extends PlatformSettings {
   readonly image?: string | undefined;
-  readonly rbac?: "cluster" | "derived" | undefined;
+  readonly rbac?: "derived" | "namespaces" | "cluster" | undefined;
   readonly ingressClass?: string | undefined;
   readonly recordsUsers?: true | undefined;
 }
@@ -47,7 +47,7 @@ export function readChoices(objects: InstalledObjects): InstallChoices {
   const isOurIngress = ingress && OWN_LABELS.every((key) => labelOf(ingress, key) !== undefined);
   return {
     image: DEFAULT_IMAGE.test(image ?? "") ? undefined : image,
-    rbac: grantsEverything(listAt(objects.clusterRole, "rules")) ? "cluster" : undefined,
+    rbac: objects.clusterRole && readRbacChoice(objects.clusterRole),
     ingressClass: isOurIngress ? (textAt(ingress, "spec", "ingressClassName") ?? "") : undefined,
     recordsUsers: objects.policy && true,
     runAsUser: user === DEFAULT_USER_ID ? undefined : user,
@@ -55,6 +55,11 @@ export function readChoices(objects: InstalledObjects): InstallChoices {
     serviceAccountAnnotations: readInstalledPairs(objects.account, ["metadata", "annotations"]),
     serviceAnnotations: readInstalledPairs(objects.service, ["metadata", "annotations"]),
   };
+}
+
+function readRbacChoice(clusterRole: JsonObject): InstallChoices["rbac"] {
+  if (grantsEverything(listAt(clusterRole, "rules"))) return "cluster";
+  return labelOf(clusterRole, RBAC_LABEL) === "namespaces" ? "namespaces" : undefined;
 }
 
 /**

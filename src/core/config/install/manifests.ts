@@ -27,6 +27,8 @@ export interface Installation extends PodConfig, PlatformSettings {
   readonly image: string;
   /** The RBAC rules by namespace. The empty namespace holds the rules of the ClusterRole. */
   readonly rules: ReadonlyMap<string, readonly JsonObject[]>;
+  /** Whether `rules` are those of `--rbac namespaces`. */
+  readonly isNamespaceWide?: boolean;
   /** Only with `agent.auth`. */
   readonly ingress?: IngressSettings | undefined;
   /** Only with `--record-users`. */
@@ -36,6 +38,12 @@ export interface Installation extends PodConfig, PlatformSettings {
 /** Commands find an installed agent by these two names, so they must not change. */
 export const CONFIG_MAP_SUFFIX = "-agent.config";
 export const CONFIG_KEY = "agent.config.yaml";
+
+/**
+ * Has the value `namespaces` on the ClusterRole of `--rbac namespaces`. The Roles are no evidence of that
+ * choice, because the administrator of one namespace could forge one, and so widen all the others.
+ */
+export const RBAC_LABEL = "install.lockstep.dev/rbac";
 
 /** The user of the image. */
 export const DEFAULT_USER_ID = 65_532;
@@ -120,6 +128,7 @@ export function helmValuesOf(install: Installation): JsonObject {
     credentials: { secretName: credentials.length === 0 ? "" : credentialsName(install), env: [] },
     rbac: {
       ...(grantsEverything(clusterRules) ? { clusterWide: true } : { cluster: clusterRules }),
+      ...(install.isNamespaceWide && { namespaceWide: true }),
       namespaces: Object.fromEntries([...rules].filter(([roleNamespace]) => roleNamespace !== "")),
     },
     ...(install.ingress && { ingress: { enabled: true, className: install.ingress.className } }),
@@ -179,8 +188,10 @@ function roleAndBindingOf(
     ...(roleNamespace === "" ? {} : { namespace: roleNamespace }),
     labels: labelsOf(install),
   };
+  const isMarked = roleNamespace === "" && install.isNamespaceWide === true;
+  const labels = { ...metadata.labels, ...(isMarked && { [RBAC_LABEL]: "namespaces" }) };
   return [
-    { apiVersion, kind, metadata, rules },
+    { apiVersion, kind, metadata: { ...metadata, labels }, rules },
     {
       apiVersion,
       kind: `${kind}Binding`,

@@ -36,7 +36,18 @@ export function grantsEverything(rules: readonly Json[]): boolean {
   );
 }
 
-const VERB_ORDER = "get list watch create patch delete bind escalate impersonate".split(" ");
+/** In place of a group and a resource: every kind, including those that do not exist yet. */
+export const EVERY_KIND = { group: "*", resource: "*", name: "" } as const;
+
+/** Whether the rules of a Role include a permission for `EVERY_KIND`. */
+export function coversEveryKind(rules: readonly Json[]): boolean {
+  return rules.some((rule) =>
+    ["apiGroups", "resources"].every((key) => textsAt(rule, key).includes("*")),
+  );
+}
+
+const VERB_ORDER =
+  "get list watch create update patch delete deletecollection bind escalate impersonate".split(" ");
 
 /**
  * Drops duplicates, and permissions that a wider one includes. An optional permission never
@@ -48,10 +59,12 @@ export function minimalPermissions(permissions: readonly Permission[]): readonly
     if (each.isOptional !== true || !byKey.has(keyOf(each))) byKey.set(keyOf(each), each);
   }
   return [...byKey.values()].filter((each) =>
-    [{ name: "" }, { namespace: "" }, { name: "", namespace: "" }].every((wildcards) => {
-      const wider = byKey.get(keyOf({ ...each, ...wildcards })) ?? each;
-      return wider === each || (wider.isOptional === true && each.isOptional !== true);
-    }),
+    [{ name: "" }, { namespace: "" }, { name: "", namespace: "" }, EVERY_KIND].every(
+      (wildcards) => {
+        const wider = byKey.get(keyOf({ ...each, ...wildcards })) ?? each;
+        return wider === each || (wider.isOptional === true && each.isOptional !== true);
+      },
+    ),
   );
 }
 
