@@ -43,7 +43,7 @@ export interface ChangeFamily {
   readonly handedOver: LRUCache<string, Rendered>;
   /** The ancestors whose commits it gets, from its parent on. */
   readonly listAncestors: () => readonly Ancestor[];
-  /** The stack's settings at an earlier commit of its ancestors' last push. */
+  /** The stack's settings at one of its ancestors' last commits. */
   readonly findSettingsAt: (commit: string) => StackConfig | undefined;
   readonly listChildPaths: (declarations: Declarations | undefined) => Search["childPaths"];
   /** A child does not get the commits that leave it alone. This skips them. */
@@ -75,13 +75,15 @@ interface ValidTip {
   readonly inputsId?: string | undefined;
 }
 
+const DECLARED_COMMITS_MAX = 50;
+
 const NOTHING: Rendered = { id: "", checkout: { desired: { manifests: [] } } };
 
 /** Keeps a stack's log of changes up to date with its tip. Async methods throw `ClusterError`. */
 export class ChangeTracker {
   /** Absent until a commit has been examined. */
   log: ChangeLog | undefined;
-  /** For a parent: what it declared at each commit of the last push, with which its children render them. */
+  /** For a parent: what it declared at its last commits, with which its children render them. */
   declarationsAt: ReadonlyMap<string, Declarations> | undefined;
   readonly #setup: StackSetup;
   readonly #deps: Deps;
@@ -174,9 +176,10 @@ export class ChangeTracker {
       ({ outcome }) => outcome && (isRendered(outcome) || outcome.declarations),
     );
     const before = isCompared ? await this.#readValid(log, tip) : undefined;
-    if (steps.length > 0 && declarationsOf(tip.outcome)) {
-      const earlier = (before ?? this.#rendered)?.checkout.declarations;
-      this.declarationsAt = steps.length > 1 ? mapDeclarations(steps, earlier) : undefined;
+    if (declarationsOf(tip.outcome)?.children.length) {
+      const added = mapDeclarations(steps, (before ?? this.#rendered)?.checkout.declarations);
+      const all = [...(this.declarationsAt ?? []), ...added];
+      this.declarationsAt = new Map(all.slice(-DECLARED_COMMITS_MAX));
     }
     return extendLog(log, {
       tip,

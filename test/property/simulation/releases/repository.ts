@@ -237,10 +237,11 @@ export class Repository {
     return {
       contains: async (_, commit) =>
         this.promoted < 0 ? undefined : this.#indexOf(commit) <= this.promoted,
-      listNewCommits: async (_, commit) =>
-        new Set(
+      previewMerge: async (_, commit) => ({
+        commits: new Set(
           this.commits.slice(this.promoted + 1, this.#indexOf(commit) + 1).map(({ id }) => id),
         ),
+      }),
       findNeighbors: async () => new Map(),
       fastForward: async (_, id, mayPush) => {
         await travel();

@@ -109,13 +109,13 @@ test("a commit and its revert in one push are both recorded", async () => {
   expect(revert?.after).toBe(change?.before);
 });
 
+function declare(x: string, y: string) {
+  return child("c", { substitute: { vars: { x, y } } });
+}
+
 test.each(["one by one", "together"])(
   "edits of a child's declaration that are pushed %s each get their own entry",
   async (way) => {
-    function declare(x: string, y: string) {
-      const { "clusters/prod/c.yaml": text } = child("c", { substitute: { vars: { x, y } } });
-      return { "clusters/prod/c.yaml": text };
-    }
     const files = {
       "c/a.yaml": configMapText("x", "v${x}"),
       "c/w.yaml": configMapText("w", "v${y}"),

@@ -164,7 +164,7 @@ test("a child is not in sync if Git fails before its parent has forwarded a comm
   await agent.stackOf("prod")?.source.fetch();
   endPass();
   await agent.clock.advance(10_000);
-  expect(shownInSync(agent)).toEqual(["team", "db"]);
+  expect(shownInSync(agent)).toEqual([]);
   expect(agent.stackOf("a")?.status.refusals).toMatchObject([{ code: "held-by-parent" }]);
 
   agent.repository("prod").onRequest = () => undefined;

@@ -333,7 +333,7 @@ describe("a stack that keeps running", () => {
     const pushed: string[] = [];
     fake.hooks.promotion = {
       contains: async () => false,
-      listNewCommits: async () => new Set<string>(),
+      previewMerge: async () => ({ commits: new Set<string>() }),
       async fastForward(_branch, commit) {
         pushed.push(commit);
         return true;

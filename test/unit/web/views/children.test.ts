@@ -75,7 +75,7 @@ test("while Git is unreachable, a child and a grandchild are not in sync, and th
     await clock.advance(120_000);
     const page = manager.view.read();
     expect(page.stacks.filter(({ status }) => status.inSync)).toHaveLength(error ? 0 : 3);
-    return ["prod", "team", "one"].filter((name) =>
+    return ["team", "one"].filter((name) =>
       pageLines(renderPage(page, { kind: "stack", name })).some((line) =>
         /Its parent, stack \w+, (?:cannot read its repository|waits for its own)/.test(line),
       ),

@@ -200,7 +200,7 @@ test.each([
       ({ hooks }) => {
         hooks.promotion = {
           contains: async () => false,
-          listNewCommits: async () => new Set<string>(),
+          previewMerge: async () => ({ commits: new Set<string>() }),
           fastForward: async (_branch, commit, mayPush) => mayPush() && pushed.push(commit) > 0,
           close: async () => undefined,
         };

@@ -207,7 +207,7 @@ test("a rolled-back stack holds its dependents, and is not promoted", async () =
   const pushed: string[] = [];
   shop.hooks.promotion = {
     contains: async () => false,
-    listNewCommits: async () => new Set<string>(),
+    previewMerge: async () => ({ commits: new Set<string>() }),
     fastForward: async (_, commit) => pushed.push(commit) > 0,
     close: async () => undefined,
   };
