@@ -21,7 +21,7 @@ describeReal("a tenant's stack under the generated roles", () => {
     for (const [name, role] of Object.entries({ deployer: "admin", dev: "lockstep-operator" })) {
       await agent.kubectl("create", "serviceaccount", name);
       const options = [`--clusterrole=${role}`, `--serviceaccount=${namespace}:${name}`];
-      await agent.kubectl("create", "rolebinding", name, ...options);
+      await agent.kubectl("create", "rolebinding", name, "--field-manager=provisioner", ...options);
     }
     const first = await agent.workspace.commit({ "web.json": web("1.0.0") });
     await agent.install();

@@ -89,8 +89,10 @@ describeReal("commands with --server, under the generated roles", () => {
     await agent.restart();
     await run("create serviceaccount ci");
     await run("create role objects --verb=get --resource=deployments.apps");
-    await run(`create rolebinding objects --role=objects --serviceaccount=${cart}:ci`);
-    await run(`create rolebinding ci --clusterrole=lockstep-operator --serviceaccount=${cart}:ci`);
+    // A person's bindings would be listed as drift, but only to those who may read them.
+    const options = `--serviceaccount=${cart}:ci --field-manager=provisioner`;
+    await run(`create rolebinding objects --role=objects ${options}`);
+    await run(`create rolebinding ci --clusterrole=lockstep-operator ${options}`);
     teamToken = await run("create token ci");
     for (const name of ["platform", ...Object.keys(namespaces)]) {
       await agent.until(

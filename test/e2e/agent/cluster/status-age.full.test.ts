@@ -59,6 +59,7 @@ describeReal("The age of a status", () => {
     expect(await statusLinesOf(stack, later)).toEqual([
       expect.stringMatching(/: unobserved at [0-9a-f]{7}: .*, as of (?:1h|59m\d*s?|1h0m) ago$/),
       expect.stringMatching(/^ {2}unwatched: /),
+      expect.stringMatching(/^ {2}next: /),
       "",
     ]);
   });

@@ -100,11 +100,10 @@ describeReal("restarts among other changes", () => {
     await stack.commit(manifestFiles(withoutNote));
     const status = await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     const after = await annotationsOf(stack, web);
-    expect([after["note"], after[contentKeys[0] ?? ""], status.drift]).toEqual([
-      undefined,
-      annotations[contentKeys[0] ?? ""],
-      [],
-    ]);
+    expect(after["note"]).toBeUndefined();
+    expect(after[contentKeys[0] ?? ""]).toBe(annotations[contentKeys[0] ?? ""]);
+    // Only kubectl's own restart is listed.
+    expect(status.drift).toMatchObject([{ manager: "kubectl-rollout", leftInPlace: true }]);
   });
 
   test("a removed or forged restart annotation is restored without a drift report", async () => {
