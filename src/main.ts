@@ -30,7 +30,7 @@ import { openStackReaders, openStatusReader } from "./adapters/git/branches/stat
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseAuthorship } from "./adapters/git/signing/commit-signer.ts";
-import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
+import { createExample, resolveSourceOptions, type SourceOptions } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import type { Authorship } from "./adapters/git/store/commit-writer.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
@@ -233,6 +233,7 @@ function createCommandContext(): CommandContext {
     inspect: async (config) => (await connectOnce(config)).inspector,
     connectTo: (config) => connect(config, undefined).cluster,
     openForge: openForgeOf,
+    openPullRequests: (config, stack) => openPullRequests({ config, stack, preview: {} }, {}),
     locateSource: async (argument, folders) =>
       locateSource(argument, folders, {
         ...environment,
@@ -262,7 +263,8 @@ function createCommandContext(): CommandContext {
     openFolder,
     openWorkTree: async (stacks, argument) =>
       chooseWorkTree(stacks, argument, configFolder, process.cwd()),
-    seedExample: createExample,
+    seedExample: async (config, stack) =>
+      createExample(config, stack, { configFolder, log, workingFolder: process.cwd() }),
     openEmbedded: async (config) => {
       const { kubeconfig, isStartedHere } = await startEmbedded(config);
       return { kubeconfig: displayPath(kubeconfig, process.cwd()), isStartedHere };
@@ -312,18 +314,6 @@ async function serve(...[config, liveState]: Parameters<CommandContext["serve"]>
   metrics.observeStacks(liveState.readHealth);
   const now = clock.now.bind(clock);
   return serveAgent(agent, { ...liveState, metrics, log, now, readSecret, login });
-}
-
-async function createExample(config: AgentConfig, stack: StackConfig): Promise<string | undefined> {
-  const { configFolder } = invocation;
-  const seedOutcome = await seedExample(config, stack, configFolder);
-  const { url } = stack.source;
-  if (seedOutcome === "created") {
-    log.info(`created the example repository ${url} from manifests-example`);
-  }
-  return seedOutcome === "not-example"
-    ? undefined
-    : displayPath(resolve(configFolder, url), process.cwd());
 }
 
 const workingTreeCache = new WorkingTreeCache();
@@ -390,6 +380,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       const own = each === stack ? options : sourceOptionsOf(config, each);
       return openRenderers(each, { ...own, retained }, process.env);
     },
+    openKeylessRenderers: (each) =>
+      openRenderers(each, { ...sourceOptionsOf(config, each), isKeyless: true }, process.env),
     openOtherSource: (other) =>
       sourceOf(other, sourceOptionsOf(config, other), previewOfOtherStack(other, request)),
   });
@@ -452,12 +444,15 @@ function openPublishers(request: OpenStackOptions, options: SourceOptions) {
     proposals: stack.parent
       ? undefined
       : openProposalPorts(stack, authorshipOf(config, stack), open),
-    pullRequests: openPullRequests(request),
+    pullRequests: openPullRequests(request, guardOf(request)),
     promotion: stack.promote && openPromotion(stack.source, options),
   };
 }
 
-function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefined {
+function openPullRequests(
+  request: OpenStackOptions,
+  guard: WriteGuard,
+): PullRequestPorts | undefined {
   const { config, preview } = request;
   const root = topLevelStackOf(request);
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
@@ -465,7 +460,7 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
     authorship: authorshipOf(config, root),
     options: {
       ...sourceOptionsOf(config, root),
-      ...guardOf(request),
+      ...guard,
       forgeToken: tokenOf(forgeOf(root)),
     },
   }));

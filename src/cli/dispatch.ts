@@ -33,6 +33,7 @@ type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   sync: { git: {}, isOnlyForSelection: true },
   adopt: { git: {} },
+  promote: { git: {} },
   consumers: { git: {} },
   blame: { git: {}, readsState: true },
   drift: { git: {}, readsState: true },
@@ -140,6 +141,7 @@ const HANDLERS: {
   history: async (each) => (await import("./commands/history.ts")).showHistory(each),
   hotfix: async (each) => (await import("./commands/hotfix.ts")).runHotfix(each),
   plan: async (each) => (await import("./commands/plan.ts")).showPlan(each),
+  promote: async (each) => (await import("./commands/promote.ts")).promoteVersions(each),
   release: async (each) => (await import("./commands/release/command.ts")).releaseObjects(each),
   restart: async (each) => (await import("./commands/restart.ts")).runRestart(each),
   restore: async (each) => (await import("./commands/restore.ts")).restoreBackup(each),

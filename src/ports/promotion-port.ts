@@ -1,11 +1,20 @@
 import type { NeighborCommits } from "../core/release/promotion/decision.ts";
 
+/** What merging a commit into a branch would do. */
+export interface MergePreview {
+  /** The commit and those of its recent ancestors that the branch lacks, newest first. */
+  readonly commits: ReadonlySet<string>;
+  /** The newest of its ancestors that the branch has. Absent if there is no branch, or that commit is too old. */
+  readonly base?: string | undefined;
+  /** A file that both have changed in ways that conflict. */
+  readonly conflict?: string | undefined;
+}
+
 /** The branches of a stack's repository that commits are promoted to. Every method but `close` throws `SourceError`. */
 export interface PromotionPort {
   /** Whether the branch contains the commit, or `undefined` if the branch does not exist. */
   contains(branch: string, commit: string): Promise<boolean | undefined>;
-  /** The commit and those of its recent ancestors that the branch lacks. */
-  listNewCommits(branch: string, commit: string): Promise<ReadonlySet<string>>;
+  previewMerge(branch: string, commit: string): Promise<MergePreview>;
   /** @param tips Newest first. A commit has no neighbors unless one of them descends from it. */
   findNeighbors(commits: readonly string[], tips: readonly string[]): Promise<NeighborCommits>;
   /**

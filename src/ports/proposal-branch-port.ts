@@ -36,6 +36,11 @@ export interface ProposalChange {
   /** The parent commit. If the pull request proposes drift, it must be the source branch's tip. */
   readonly base: string;
   /**
+   * The branch that the pull request targets. If that is not the source branch, the commit is made on its tip
+   * instead, unless the files conflict with it.
+   */
+  readonly onto?: string;
+  /**
    * By path from the repository's root. Masking would damage a manifest, so a value with a
    * credential must not be adopted in the first place.
    */

@@ -1,3 +1,4 @@
+import type { StatusFile } from "../core/report/fleet/status-file.ts";
 import type { ForgePort } from "./forge-port.ts";
 import type { ProposalBranchPort } from "./proposal-branch-port.ts";
 
@@ -7,9 +8,11 @@ import type { ProposalBranchPort } from "./proposal-branch-port.ts";
  */
 export interface PullRequestPorts {
   readonly forge: ForgePort;
-  /** The top-level stack's source, which the pull requests target. */
+  /** The top-level stack's source. `findBaseBranch` says which branch the pull requests target. */
   readonly base: { readonly url: string; readonly branch: string };
   readonly labels: readonly string[];
   readonly branchOf: (name: string) => Omit<ProposalBranchPort, "close">;
+  /** Those of all clusters, as of a few minutes ago. Anyone who can push may have written them. @throws {SourceError} */
+  readonly readStatusFiles: () => Promise<readonly StatusFile[]>;
   close(): Promise<void>;
 }

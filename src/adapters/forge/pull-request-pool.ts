@@ -1,7 +1,13 @@
+import pLimit from "p-limit";
 import { forgeOf, type StackConfig } from "../../core/config/agent-config.ts";
+import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { SharedPool } from "../../core/model/base/shared-pool.ts";
+import { type StatusFile, selectReportBranches } from "../../core/report/fleet/status-file.ts";
+import type { ClockPort } from "../../ports/clock-port.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
+import type { StatusReaderPort } from "../../ports/status-reader-port.ts";
 import { openProposalBranches } from "../git/branches/proposal-branch.ts";
+import { openStatusReader } from "../git/branches/status-reader.ts";
 import type { Authorship } from "../git/store/commit-writer.ts";
 import { openForge } from "./connection.ts";
 
@@ -34,16 +40,38 @@ export class PullRequestPool {
       const { authorship, options } = readSettings();
       const forge = openForge(forgeConfig, { ...options, token: options.forgeToken });
       const branches = openProposalBranches(root.source, authorship, options);
+      const reader = openStatusReader(root.source, options);
       return {
         forge,
+        readStatusFiles: cacheStatusFiles(reader, options.clock),
         base: root.source,
         labels: forgeConfig.labels,
         branchOf: branches.branchOf,
         async close() {
-          await Promise.all([forge.close(), branches.close()]);
+          await Promise.all([forge.close(), branches.close(), reader.close()]);
         },
       };
     });
     return { ...resource, close: leave };
   }
+}
+
+const STATUS_FILES_MS = 300_000;
+
+/** After a first success, an outage of Git leaves the last result in place. */
+function cacheStatusFiles(
+  reader: StatusReaderPort,
+  clock: ClockPort,
+): PullRequestPorts["readStatusFiles"] {
+  const oneAtATime = pLimit(1);
+  let known: { readonly files: readonly StatusFile[]; readonly untilMs: number } | undefined;
+  return async () =>
+    oneAtATime(async () => {
+      if (known !== undefined && clock.now() < known.untilMs) return known.files;
+      const read = reader.read({ prefix: "lockstep/", select: selectReportBranches });
+      const reports = await (known ? read.catch(tolerate(SourceError)) : read);
+      const files = reports?.flatMap((each) => (each.kind === "valid" ? each.file : []));
+      known = { files: files ?? known?.files ?? [], untilMs: clock.now() + STATUS_FILES_MS };
+      return known.files;
+    });
 }

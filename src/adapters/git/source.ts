@@ -4,7 +4,9 @@ import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { RemoteSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError, UnfetchedFileError } from "../../core/model/base/errors.ts";
 import type { CredentialHelperPort } from "../../ports/credentials-port.ts";
+import type { LogPort } from "../../ports/log-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import { displayPath } from "../files/paths.ts";
 import { seedRepository } from "./example/repository.ts";
 import { LocalRepository, type LocalRepositoryOptions } from "./local/repository.ts";
 import { openRemoteClone, type RepositoryOptions } from "./remote/clone-settings.ts";
@@ -183,4 +185,24 @@ function locateExample(
   const workDir = resolve(configFolder, config.agent.workDir);
   if (location.kind !== "folder" || dirname(location.path) !== workDir) return undefined;
   return { repository: location.path, manifests: join(configFolder, "manifests-example") };
+}
+
+/** `seedExample` for a command. @returns the repository's path to show, or `undefined` for any other source. */
+export async function createExample(
+  config: AgentConfig,
+  stack: StackConfig,
+  {
+    configFolder,
+    log,
+    workingFolder,
+  }: { configFolder: string; log: LogPort; workingFolder: string },
+): Promise<string | undefined> {
+  const outcome = await seedExample(config, stack, configFolder);
+  const { url } = stack.source;
+  if (outcome === "created") {
+    log.info(`created the example repository ${url} from manifests-example`);
+  }
+  return outcome === "not-example"
+    ? undefined
+    : displayPath(resolve(configFolder, url), workingFolder);
 }

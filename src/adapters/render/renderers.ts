@@ -49,6 +49,8 @@ const COMMAND_INDEXES = new IndexCache();
 interface RendererOptions extends SourceOptions {
   /** Set for the previews of pull requests. */
   readonly previews?: PreviewedRepositories;
+  /** Placeholders stand for all encrypted values. */
+  readonly isKeyless?: boolean;
   readonly retained?: RetainedLogins | undefined;
   readonly isOffline?: boolean | undefined;
   readonly resolveHost?: HostResolver;
@@ -187,6 +189,7 @@ function openRepositories(
 
 function openSops(stack: StackConfig, host: Host, options: RendererOptions): Pick<Sops, "decrypt"> {
   const { decryption } = stack;
+  if (options.isKeyless === true) return SOPS_PLACEHOLDERS;
   // A pull request's files must not be decrypted.
   if (options.previews !== undefined && decryption !== undefined) return SOPS_PLACEHOLDERS;
   const ageKeyFile = decryption?.ageKeyFile && resolve(options.configFolder, decryption.ageKeyFile);

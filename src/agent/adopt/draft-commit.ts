@@ -6,12 +6,12 @@ import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
 import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import { offload } from "../../workers/pool.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
 import { decodeEditableText } from "../source/editable-text.ts";
 import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
 import { parseRendered } from "../source/render/parsing.ts";
+import type { RenderSource } from "../source/render/selection-options.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import { draftSource, type EntriesByPath, indexByPath } from "./draft-source.ts";
 
@@ -23,13 +23,13 @@ interface FileText {
 /** A commit with edits in memory, which can be rendered like the commit itself. */
 export class DraftCommit {
   readonly entries: EntriesByPath;
-  readonly #source: SourcePort;
+  readonly #source: RenderSource;
   #options: CheckOutOptions;
   readonly #editedFiles = new Map<string, string>();
   readonly #openedFiles = new Map<string, SourceText | undefined>();
   #hadTransientError = false;
 
-  constructor(source: SourcePort, entries: readonly TreeEntry[], options: CheckOutOptions) {
+  constructor(source: RenderSource, entries: readonly TreeEntry[], options: CheckOutOptions) {
     this.#source = source;
     this.entries = indexByPath(entries);
     this.#options = options;
@@ -150,7 +150,7 @@ export class DraftCommit {
 }
 
 /** Reads a blob as text. Returns `undefined` unless it is UTF-8 and at most 4 MiB. */
-export async function readEditable(source: SourcePort, oid: string): Promise<string | undefined> {
+export async function readEditable(source: RenderSource, oid: string): Promise<string | undefined> {
   return source
     .readBytes(oid)
     .then(decodeEditableText)

@@ -16,9 +16,9 @@ import {
 import { parseShortYaml } from "../../core/manifests/yaml/parser.ts";
 import { Index } from "../../core/model/base/collections.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import { TimeSlices } from "../runtime/turns.ts";
 import { namesPath } from "../source/render/published-chart.ts";
+import type { RenderSource } from "../source/render/selection-options.ts";
 import { readEditable } from "./draft-commit.ts";
 
 /** Finds the files of a repository that more than one build reads. */
@@ -33,7 +33,7 @@ export class SharedFiles {
   /** @param otherStacks The other stacks that follow the same branch as `stack`. */
   static async read(
     entries: readonly TreeEntry[],
-    source: SourcePort,
+    source: RenderSource,
     otherStacks: readonly StackConfig[],
     stack?: StackConfig,
   ): Promise<SharedFiles> {

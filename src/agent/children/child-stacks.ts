@@ -53,6 +53,7 @@ import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts
 import type { RunningStack } from "./running-stack.ts";
 import { StartingRelatives } from "./starting-relatives.ts";
 import { StateWatch } from "./state-watch.ts";
+import type { DeclaredFamily } from "./tree-walk.ts";
 import { createUpgradeLink } from "./upgrade-link.ts";
 
 /**
@@ -159,16 +160,23 @@ export class ChildStacks {
     return tree;
   }
 
-  get #treeInput(): Omit<TreeInput, "agentNamespace" | "configured"> {
+  /** The family as the running parents declare it. */
+  get family(): DeclaredFamily & Pick<TreeInput, "declarationsOf"> {
     return {
-      memos: this.#memos,
       previous: this.#tree,
-      isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
-      isAdmitted: (declaration) => this.projects.isAdmitted(declaration),
+      states: this.#stateWatch?.owners,
       liveArgoOf: (namespace) => this.argo.knownContentOf(namespace),
       declarationsOf: ({ name }) => this.#lookup.recordOf(name).declarations,
+    };
+  }
+
+  get #treeInput(): Omit<TreeInput, "agentNamespace" | "configured"> {
+    return {
+      ...this.family,
+      memos: this.#memos,
+      isStalled: ({ name }) => this.#lookup.recordOf(name).isStalled,
+      isAdmitted: (declaration) => this.projects.isAdmitted(declaration),
       isStarting: ({ name }) => !this.#lookup.recordOf(name).hasFirstResult,
-      states: this.#stateWatch?.owners,
     };
   }
 

@@ -16,6 +16,11 @@ export interface TreeWalk
   readonly concurrency?: number;
 }
 
+/** What is known of a tree that has been built. */
+export type DeclaredFamily = Pick<TreeWalk, "states" | "liveArgoOf" | "declarationsOf"> & {
+  readonly previous: StackTree;
+};
+
 /**
  * Reads stacks from the top down, and returns the tree that a running agent would build from their
  * declarations. Only an ApplicationSet is read again, if a later stack has the cluster Secret.

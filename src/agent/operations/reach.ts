@@ -1,32 +1,17 @@
 import { dequal } from "dequal";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
-import { type StackTree } from "../../core/children/tree.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { descendsFrom } from "../../core/config/stack-set.ts";
 import { SourceError, tolerate } from "../../core/model/base/errors.ts";
 import { findRolloutBefore } from "../../core/target/inheritance.ts";
 import { readChanges } from "../children/affected-children.ts";
-import { resolveTree, type TreeWalk } from "../children/tree-walk.ts";
+import { type DeclaredFamily, resolveTree } from "../children/tree-walk.ts";
 import { Reconciler } from "../reconcile/reconciler.ts";
 import { StackRegistry } from "../stacks/registry.ts";
 import { StackCheckout } from "../stacks/stack-checkout.ts";
 
 const CONCURRENT_RENDERS_MAX = 4;
-
-export type DeclaredFamily = Pick<TreeWalk, "states" | "liveArgoOf" | "declarationsOf"> & {
-  readonly previous: StackTree;
-};
-
-/** The family as the running parents declare it. */
-export function familyOf({ children }: StackRegistry): DeclaredFamily {
-  return {
-    previous: children.tree,
-    states: children.nameOwners,
-    liveArgoOf: (namespace) => children.argo.knownContentOf(namespace),
-    declarationsOf: ({ name }) => children.feedOf(name).record.declarations,
-  };
-}
 
 export interface Move {
   /** Opened apart from the running stack. For a rollback, it has planned the target. */

@@ -1,7 +1,7 @@
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import type { ErrorStatus } from "../../core/state/status/status-document.ts";
 import type { PullRequest } from "../../ports/forge-port.ts";
-import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
+import { type Backoff, isLasting, nextAttemptAtMs } from "../runtime/backoff.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { PublisherContext } from "./context.ts";
 import {
@@ -32,8 +32,10 @@ export interface PullRequestAuthor {
   readonly errorOrigin?: "branchPullRequest" | "forge";
   /** The last pull request that it knows of, which a user may have given another base and closed. */
   readonly knownNumber?: () => number;
-  /** It is called after each read, with the branch's open or newest pull request. It may throw an `AgentError`. */
-  readonly decide: (latest: PullRequest | undefined) => Promise<Wish>;
+  /** It is called after each read, with the branch's open or newest pull request and its right target. It may throw an `AgentError`. */
+  readonly decide: (latest: PullRequest | undefined, base: string) => Promise<Wish>;
+  /** An attempt has failed, and waiting is unlikely to help. */
+  readonly onLastingError?: (error: AgentError) => void;
   /** The last wish has been carried out. */
   readonly onSettled?: () => void;
   /** When to read again, instead of the usual poll of an open pull request. `Infinity` for never. */
@@ -109,7 +111,7 @@ export class BranchPullRequest {
     try {
       const latest = await this.#writer.find(knownNumber?.());
       action = `update ${name}`;
-      this.refresh(await this.#carryOut(await this.#author.decide(latest)));
+      this.refresh(await this.#carryOut(await this.#author.decide(latest, this.#writer.base)));
     } catch (error) {
       if (error instanceof AbandonedAttempt) return;
       if (!(error instanceof AgentError)) throw error;
@@ -150,6 +152,7 @@ export class BranchPullRequest {
     const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: this.#now(), count, error });
     this.#failure = { error, count, retryAtMs };
     this.#dueAtMs = 0;
+    if (isLasting({ count, error })) this.#author.onLastingError?.(error);
     const message = `cannot ${action}: ${error.message}`;
     if (errorOrigin !== undefined) {
       if (errors.set(errorOrigin, { code, message })) queue.requestPass();

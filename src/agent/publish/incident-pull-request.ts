@@ -6,6 +6,7 @@ import type { PullRequest } from "../../ports/forge-port.ts";
 import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { findBaseBranch } from "./base-branch.ts";
 import { BranchPullRequest, type PullRequestDeps, type Wish } from "./branch-pull-request.ts";
 import { pageLink } from "./pull-request-writer.ts";
 
@@ -31,7 +32,7 @@ type Goal =
       readonly build: () => Promise<Proposal | undefined>;
     };
 
-/** Whether the stack has a forge, and its files are on the branch that pull requests target. */
+/** Whether the stack has a forge, and its files are on the top-level stack's branch. */
 export function mayOpenPullRequests(setup: Pick<StackSetup, "config" | "ports">): boolean {
   const { source } = setup.config;
   const { pullRequests } = setup.ports;
@@ -75,7 +76,8 @@ export class IncidentPullRequest {
       forge: ports.forge,
       labels: ports.labels,
       head: branch,
-      base: ports.base.branch,
+      findBase: async () => findBaseBranch(deps.setup),
+      otherBase: ports.base.branch,
     };
     this.#pullRequest = new BranchPullRequest(deps, route, {
       name: `the pull request of branch ${branch}`,

@@ -26,7 +26,10 @@ export const DRAFT_PREFIX_MAX = 10;
 export interface PullRequestRoute {
   readonly forge: ForgePort;
   readonly head: string;
-  readonly base: string;
+  /** The branch that a new pull request targets. @throws {AgentError} */
+  readonly findBase: () => Promise<string>;
+  /** A pull request that targets this branch instead stays valid. */
+  readonly otherBase?: string;
   readonly labels?: readonly string[];
   readonly reviewers?: readonly string[] | undefined;
   /** Holds the record of what was pushed and opened, if that must outlast a restart. */
@@ -34,7 +37,8 @@ export interface PullRequestRoute {
 }
 
 /** The one commit that the branch should have. */
-interface BranchContent extends Omit<ProposalChange, "earlierBase" | "expected" | "message"> {
+interface BranchContent
+  extends Omit<ProposalChange, "earlierBase" | "expected" | "message" | "onto"> {
   readonly branch: Omit<ProposalBranchPort, "close">;
   readonly message: string;
   /** A push may dismiss reviews. With this, an open pull request may stay on an ancestor of `base`. */
@@ -82,6 +86,8 @@ export function pageLink(url: string | undefined): string {
 /** The requests of a `BranchPullRequest`. They throw `ForgeError` or `SourceError`. */
 export class PullRequestWriter {
   isStopped = false;
+  /** The right target for the open pull request, or else for a new one, as of the last `find`. */
+  base = "";
   readonly #setup: StackSetup;
   readonly #route: PullRequestRoute;
   readonly #store: NonNullable<PullRequestRoute["store"]>;
@@ -98,9 +104,11 @@ export class PullRequestWriter {
     return this.#latest?.state === "open" ? this.#latest : undefined;
   }
 
-  async find(knownNumber = 0): Promise<PullRequest | undefined> {
-    const { base, forge, head } = this.#route;
+  async find(knownNumber = this.open?.number ?? 0): Promise<PullRequest | undefined> {
+    const { findBase, forge, head, otherBase } = this.#route;
+    const base = await findBase();
     this.#latest = await forge.findPullRequest({ head, base, knownNumber });
+    this.base = otherBase !== undefined && this.open?.base === otherBase ? otherBase : base;
     return this.#latest;
   }
 
@@ -173,6 +181,7 @@ export class PullRequestWriter {
       message: this.#setup.mask.apply(message),
       expected: tip?.commit,
       earlierBase,
+      onto: this.base,
     });
     if ("commit" in result) this.#note({ pushed: result.commit });
     return result;
@@ -186,9 +195,9 @@ export class PullRequestWriter {
 
   /** Gives the open pull request its title and body, or creates one with them. */
   async #describe({ beforeCreate, describe, onDone }: Offer, isPushed: boolean): Promise<void> {
-    const { base, forge, head } = this.#route;
+    const { forge, head } = this.#route;
     const { mask } = this.#setup;
-    const { open } = this;
+    const { base, open } = this;
     const wanted = describe(open?.body ?? "");
     // Gitea and GitLab store the draft state in the title, so a prefix that a user added is kept.
     const prefix = DRAFT.exec(open?.title ?? "")?.[0] ?? "";

@@ -12,6 +12,7 @@ import { Notifier } from "../publish/notifier.ts";
 import { Promoter } from "../publish/promotion/promoter.ts";
 import { PullRequestPublisher } from "../publish/pull-request/publisher.ts";
 import { ReportPublisher } from "../publish/reports.ts";
+import { VersionPromoter } from "../publish/versions/promoter.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 
 /** The result of a pass with a complete plan. */
@@ -48,7 +49,7 @@ type Deps = DepsOf<typeof HelmRecorder> & { readonly edits: StackEditLog } & Dep
   DepsOf<typeof FailureResponder> &
   ConstructorParameters<typeof PullRequestPublisher>[0] &
   Omit<DepsOf<typeof Notifier>, "failures" | "pullRequests"> &
-  Omit<DepsOf<typeof Promoter>, "notifier">;
+  Omit<DepsOf<typeof Promoter> & ConstructorParameters<typeof VersionPromoter>[0], "notifier">;
 
 /** The readers of one stack. It has those that it configures, and those whose stored state is left. */
 export class RolloutReaders {
@@ -56,11 +57,15 @@ export class RolloutReaders {
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher | undefined;
   readonly notifier: Notifier | undefined;
+  readonly versionPromoter: VersionPromoter | undefined;
   helmRecords: HelmRecorder | undefined;
   failures: FailureResponder | undefined;
   promoter: Promoter | undefined;
   readonly #deps: Deps;
   readonly #driftReports: RolloutReader;
+  readonly #announcer: Pick<Notifier, "announce"> = {
+    announce: (change) => this.notifier?.announce(change),
+  };
 
   constructor(deps: Deps) {
     const { proposals, receivers = [] } = deps.setup.ports;
@@ -79,6 +84,12 @@ export class RolloutReaders {
       receivers.length === 0
         ? undefined
         : new Notifier({ ...deps, pullRequests, failures: this.failures });
+    const { parent, versionPromotion } = deps.setup.config;
+    const promotes =
+      versionPromotion?.to.includes("{name}") === false && parent?.isRemoved !== true;
+    this.versionPromoter = promotes
+      ? new VersionPromoter({ ...deps, notifier: this.#announcer }, versionPromotion)
+      : undefined;
   }
 
   get requeueTimesMs(): readonly number[] {
@@ -136,7 +147,7 @@ export class RolloutReaders {
   /** Call it after the pass is stored. */
   async onStored(pass: AppliedPass): Promise<void> {
     this.#addNeeded();
-    await show(pass, [this.failures]);
+    await show(pass, [this.failures, this.versionPromoter]);
   }
 
   async settle(): Promise<void> {
@@ -156,6 +167,7 @@ export class RolloutReaders {
       this.commitStatuses,
       this.failures,
       this.promoter,
+      this.versionPromoter,
     ].filter((each) => each !== undefined);
   }
 
@@ -170,10 +182,7 @@ export class RolloutReaders {
     if (onFailure !== undefined || failure !== "") this.failures ??= new FailureResponder(deps);
     // Commits that were rolled back must stay unpromoted if `promote` is removed for a while.
     if (promote !== undefined || reports.status === true || stored?.rolledBackCommits) {
-      this.promoter ??= new Promoter({
-        ...deps,
-        notifier: { announce: (change) => this.notifier?.announce(change) },
-      });
+      this.promoter ??= new Promoter({ ...deps, notifier: this.#announcer });
     }
   }
 }

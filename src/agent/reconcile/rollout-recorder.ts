@@ -31,6 +31,7 @@ import {
   listSameSourceRollouts,
   type RolloutStart,
 } from "../../core/report/history/children.ts";
+import { isLateChange } from "../../core/report/history/late-change.ts";
 import { findManualRepairs } from "../../core/report/history/manual-repairs.ts";
 import {
   assessProgress,
@@ -39,7 +40,6 @@ import {
   onlyPrunes,
   type RolloutProgress,
 } from "../../core/report/history/observation.ts";
-import { isLateDowngrade } from "../../core/report/history/rollback-result.ts";
 import {
   digestTasks,
   isMigration,
@@ -600,15 +600,4 @@ export class RolloutRecorder {
 
   readonly #mask = (text: string): string =>
     this.#deps.source.inputs.secrets.mask(this.#deps.setup.mask.apply(text));
-}
-
-/** Whether changes that waited after their rollout had ended need a rollout of their own, which judges them. */
-function isLateChange(
-  { children, records: [newest] }: Pick<ChildRollout, "children" | "records">,
-  changes: readonly Pick<RolloutRecord, "versions">[],
-  snapshot: Snapshot,
-): boolean {
-  if (snapshot.isRollback === true) return isLateDowngrade(newest, changes, snapshot);
-  // Without children, only a skip leaves a rollout partial.
-  return newest?.partial === true && children.length === 0 && changes.length > 0;
 }

@@ -72,7 +72,10 @@ interface Deps {
   >;
   readonly hotfixes: Pick<HotfixTracker, "status">;
   readonly rollouts: Pick<RolloutRecorder, "records" | "withChanges" | "withManualRepairs">;
-  readonly readers: Pick<RolloutReaders, "failures" | "helmRecords" | "promoter" | "pullRequests">;
+  readonly readers: Pick<
+    RolloutReaders,
+    "failures" | "helmRecords" | "promoter" | "pullRequests" | "versionPromoter"
+  >;
 }
 
 /**
@@ -370,13 +373,7 @@ export class StatusTracker {
   }
 
   /** The fields that only a running agent knows. */
-  #describeOutputs(
-    { objects }: StackStatus,
-    { rollouts }: Snapshot,
-  ): Pick<
-    StackStatus,
-    "promotion" | "promotionLog" | "rolledBackCommits" | "lastOwnChange" | "cleared" | "pods"
-  > {
+  #describeOutputs({ objects }: StackStatus, { rollouts }: Snapshot): Partial<StackStatus> {
     const lastOwnChange = findLastOwnChange(
       this.#deps,
       this.#own.lastOwnChange,
@@ -388,6 +385,7 @@ export class StatusTracker {
       ...(cleared && { cleared }),
       ...countPods(objects, rollouts, rules.versionPaths, workingSet),
       ...this.#deps.readers.promoter?.statusFields,
+      ...this.#deps.readers.versionPromoter?.statusFields,
       ...(lastOwnChange && { lastOwnChange }),
     };
   }

@@ -1,4 +1,4 @@
-import { ForgeError } from "../../core/model/base/errors.ts";
+import { type AgentError, ForgeError } from "../../core/model/base/errors.ts";
 
 /** A delay that doubles with each failure in a row. */
 export interface Backoff {
@@ -22,4 +22,11 @@ export function nextAttemptAtMs(
   const delayMs = Math.min(firstMs * 2 ** (count - 1), maxMs);
   const allowedAtMs = error instanceof ForgeError ? error.retryAtMs : undefined;
   return Math.max(atMs + delayMs, allowedAtMs ?? 0);
+}
+
+/** How often an error that may pass is tried again before it counts as lasting. */
+const PASSING_FAILURES_MAX = 5;
+
+export function isLasting({ count, error }: { count: number; error: AgentError }): boolean {
+  return error.retry !== "after-wait" || count > PASSING_FAILURES_MAX;
 }

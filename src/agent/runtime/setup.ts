@@ -188,6 +188,8 @@ interface SetupOptions {
   /** Opens the repository of another stack of the configuration. @throws {SourceError} */
   readonly openOtherSource: (otherStack: StackConfig) => SourcePort;
   readonly openRenderers: (stack: StackConfig, retained?: RetainedLogins) => readonly Renderer[];
+  /** For files that may be another cluster's: these decrypt nothing. The default is `openRenderers`. */
+  readonly openKeylessRenderers?: ((stack: StackConfig) => readonly Renderer[]) | undefined;
 }
 
 function compileIgnoreRule({
@@ -266,6 +268,7 @@ export function createSetup(
       createReadOnlySetup(config, other, { ...options, ...overrides }),
     openOtherSource: options.openOtherSource,
     openRenderers: options.openRenderers,
+    openKeylessRenderers: options.openKeylessRenderers,
     otherStacksOnBranch: () => stacks.current.all.filter((each) => sharesBranch(each, stack)),
     proposalRules: compileProposalRules(stack.reports),
     clusterName: config.cluster.name,

@@ -9,7 +9,6 @@ import { kindKey, type ObjectId, objectKey, parseKind } from "../../core/model/o
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
-import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import {
   type CheckOutOptions,
@@ -20,13 +19,14 @@ import {
 } from "./checkout.ts";
 import type { InputOptions } from "./inputs.ts";
 import { Lookups } from "./release/lookups.ts";
+import type { RenderSource } from "./render/selection-options.ts";
 import { openSourceCache, type SourceCache } from "./render/source-cache.ts";
 import { resolveFromStates } from "./resolved-inputs.ts";
 
 /** A stack's settings, and what its renders read. */
 export interface RenderableStack {
   readonly config: StackConfig;
-  readonly source: SourcePort;
+  readonly source: RenderSource;
   readonly renderers: readonly Renderer[];
   readonly scripts: ScriptPort;
   readonly cache: SourceCache;

@@ -1,43 +1,19 @@
 import { stackOfEditId } from "../../core/drift/disclosure/edit-id.ts";
 import { parseDuration } from "../../core/model/values/duration.ts";
 import { type CommandLine, STACK_NAME } from "./command-line.ts";
+import { type CommandDefinition, ON_REQUIRED_STACK, ON_STACK, readId } from "./definition.ts";
+import { INCIDENT_COMMANDS } from "./incident-commands.ts";
 import { readInstallChoices } from "./platform-options.ts";
 import {
   EXTRA_REFS,
   FROM,
   LOG_FORMAT,
-  type OptionDefinition,
-  REASON,
   REPEATED,
   ROOT_OPTIONS,
   SSH_OPTIONS,
   TOKEN_ENV,
   URL_OPTIONS,
 } from "./shared-options.ts";
-
-export interface CommandDefinition {
-  readonly description: string;
-  readonly argument?: readonly [name: string, help: string];
-  readonly options?: readonly OptionDefinition[];
-  /** The positional argument, if it can only be a stack's name. `--stack` must then agree with it. */
-  readonly stackOf?: (line: CommandLine) => string | undefined;
-  /** Set if the argument is required. `--stack` or `--all` may take its place. */
-  readonly requires?: string;
-  /** Builds the options that are specific to the command, once they are validated. */
-  readonly read?: (line: CommandLine) => object;
-}
-
-/** For the commands that take a stack's name as their only, optional argument. */
-const ON_STACK = {
-  argument: ["[stack]", "limit to this stack"],
-  stackOf: ({ args }: CommandLine) => args[0],
-} as const;
-
-const ON_REQUIRED_STACK = {
-  ...ON_STACK,
-  argument: ["[stack]", "the name of the stack"],
-  requires: "<stack>",
-} as const;
 
 const ON_STACK_OR_SOURCE = {
   argument: ["[target]", "a stack, or a Git URL or folder to use without a configuration file"],
@@ -53,11 +29,6 @@ const PAGE_URL = ["[url]", "the address of the status page (default: LOCKSTEP_SE
 /** An object's id has a slash, so a plain name is a stack's. */
 function stackAmongIds({ args: [first = "", ...others] }: CommandLine): string | undefined {
   return others.length === 0 && STACK_NAME.test(first) ? first : undefined;
-}
-
-/** The object's id as typed. */
-function readId({ args: [id = ""] }: CommandLine): { readonly id: string } {
-  return { id };
 }
 
 /** The commands. The type `Command` is derived from what `read` returns. */
@@ -246,6 +217,24 @@ export const COMMANDS = {
       includesRights: line.has("includeRights"),
     }),
   },
+  promote: {
+    ...ON_REQUIRED_STACK,
+    description:
+      "open a pull request that copies a stack's healthy versions to the next environment",
+    options: [
+      ["--to <target>", "a stack, or a folder or file of the repository (default: promote.to)"],
+      [
+        "--after <duration>",
+        "how long the versions must have been healthy (default: promote.after)",
+      ],
+      ["--dry-run", "show the diff without opening a pull request"],
+    ],
+    read: (line) => ({
+      to: line.text("to"),
+      afterMs: parseDuration(line.text("after") ?? ""),
+      isDryRun: line.has("dryRun"),
+    }),
+  },
   validate: {
     description: "check the configuration and the manifests; needs no cluster",
     argument: ["[path]", "a stack, or a manifest file or folder to check instead of its source"],
@@ -278,82 +267,7 @@ export const COMMANDS = {
       };
     },
   },
-  suspend: {
-    ...ON_REQUIRED_STACK,
-    description: "suspend a stack: keep watching it, but apply no changes",
-    options: [
-      ["--all", "suspend every stack"],
-      REASON,
-      [
-        "--until <time>",
-        "resume after a duration such as 2h, or at a time such as 2030-01-31T12:00:00Z",
-      ],
-    ],
-    read: (line) => ({
-      reason: line.text("reason") ?? "",
-      /** An RFC 3339 time or a duration such as `2h`. `undefined` suspends until `resume`. */
-      until: line.text("until"),
-    }),
-  },
-  resume: {
-    ...ON_REQUIRED_STACK,
-    description: "resume a suspended stack, or end its rollback",
-    options: [
-      ["--all", "resume every configured stack, but end no rollback"],
-      ["--needless", "only end the rollbacks after which the earlier version failed too"],
-    ],
-    read: (line) => ({ endsNeedless: line.has("needless") }),
-  },
-  rollback: {
-    ...ON_REQUIRED_STACK,
-    description: "return a stack to its last good commit, until Git has a fix",
-    options: [
-      ["--to <commit>", "another commit that the stack has rolled out"],
-      ["--allow-downgrade", "also downgrade databases and other workloads with data"],
-      ["--yes", "go back past migrations and to earlier Secrets without asking"],
-      REASON,
-      ["--dry-run", "only show the plan"],
-      ["--timeout <duration>", "maximum time to wait for the rollback", "10m"],
-    ],
-    read: (line) => ({
-      /** A commit or a prefix of one. `undefined` selects the last good commit. */
-      to: line.text("to"),
-      allowsDowngrade: line.has("allowDowngrade"),
-      isConfirmed: line.has("yes"),
-      reason: line.text("reason") ?? "",
-      isDryRun: line.has("dryRun"),
-      timeoutMs: line.timeoutMs,
-    }),
-  },
-  hotfix: {
-    description: "let manual edits of one object stay live for a while, and propose them to Git",
-    argument: ["<id>", "an object ID, such as deploy/web or ConfigMap/shop/settings"],
-    options: [
-      ["--for <duration>", "how long from now, up to 7d", "2h"],
-      ["--reason <text>", "the reason, shown in the status and the pull request", ""],
-      ["--end", "end the hot-fix, which reverts its edits"],
-      ["--timeout <duration>", "maximum time to wait for the agent", "1m"],
-    ],
-    read: (line) => ({
-      ...readId(line),
-      /** `undefined` ends the hot-fix. */
-      durationMs: line.has("end") ? undefined : parseDuration(line.text("for") ?? ""),
-      reason: line.text("reason") ?? "",
-      timeoutMs: line.timeoutMs,
-    }),
-  },
-  restart: {
-    description: "replace the pods of a workload, without applying a held change",
-    argument: ["<id>", "a Deployment, StatefulSet or DaemonSet, such as deploy/web"],
-    options: [REASON],
-    read: (line) => ({ ...readId(line), reason: line.text("reason") ?? "" }),
-  },
-  retry: {
-    ...ON_REQUIRED_STACK,
-    description: "run a stack's failed hooks and tests again",
-    options: [REASON],
-    read: (line) => ({ reason: line.text("reason") ?? "" }),
-  },
+  ...INCIDENT_COMMANDS,
   login: {
     description: "log in to an agent's status page with a browser, for commands with --server",
     argument: PAGE_URL,

@@ -1,6 +1,7 @@
 import { Help, Command as Program } from "commander";
 import { DEFAULT_CONFIG } from "./command.ts";
-import { COMMANDS, type CommandDefinition } from "./definitions.ts";
+import type { CommandDefinition } from "./definition.ts";
+import { COMMANDS } from "./definitions.ts";
 import { REPEATED } from "./shared-options.ts";
 
 /**
@@ -27,7 +28,17 @@ const DEFINITIONS = {
 
 /** The headings of the help and their commands, in its order. A command that is not here does not exist. */
 const GROUPS: Readonly<Record<string, readonly (keyof typeof DEFINITIONS)[]>> = {
-  "Every day:": ["status", "plan", "sync", "fetch", "wait", "history", "validate", "explain"],
+  "Every day:": [
+    "status",
+    "plan",
+    "sync",
+    "fetch",
+    "wait",
+    "promote",
+    "history",
+    "validate",
+    "explain",
+  ],
   "During an incident:": ["rollback", "suspend", "resume", "hotfix", "restart", "retry", "restore"],
   "Look closer:": ["drift", "blame", "graph", "consumers", "fleet"],
   "Change what Lockstep manages:": ["switch", "adopt", "release", "disown"],

@@ -2,7 +2,7 @@ import type { Problem } from "../../core/model/base/problem.ts";
 import { parseDuration } from "../../core/model/values/duration.ts";
 import { ON_CALL_COMMANDS } from "./command.ts";
 import type { CommandLine } from "./command-line.ts";
-import type { CommandDefinition } from "./definitions.ts";
+import type { CommandDefinition } from "./definition.ts";
 import { findPlatformProblems, RBAC_CHOICES } from "./platform-options.ts";
 
 const COMMIT = {
@@ -53,6 +53,11 @@ export function findProblems(line: CommandLine, definition: CommandDefinition): 
         "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z",
     }),
     ...validateHotfix(line),
+    ...line.check("after", {
+      noun: "duration",
+      test: (value) => parseDuration(value) !== undefined,
+      expected: "a duration such as 0s or 30m",
+    }),
   ];
 }
 

@@ -27,6 +27,7 @@ import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES, hasStackError } from "../output/exit-code.ts";
+import { diffLines } from "../status/file-diff.ts";
 import { findingLine, listErrors } from "../status/summary.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 
@@ -265,7 +266,7 @@ function listAdoption(
       ({ id, undoes }) =>
         undoes ? [findingLine("note", `${id}: ${explainUndo(undoes)}`, "wait")] : [],
     ),
-    ...(dryRun ? stack.files.flatMap(({ diff }) => diff.trimEnd().split("\n").map(diffLine)) : []),
+    ...(dryRun ? stack.files.flatMap(({ diff }) => diffLines(diff)) : []),
   ];
 }
 
@@ -289,9 +290,4 @@ function headlineOf(
   const verb = dryRun ? "would be written" : "written";
   const unadoptedSuffix = refused.length === 0 ? "" : `, ${String(refused.length)} not adopted`;
   return `${countText(edited.length, "difference")} ${verb} to ${countText(files.length, "file")} in ${folder || "."}${unadoptedSuffix}`;
-}
-
-function diffLine(line: string): Line {
-  if (/^(?:---|\+\+\+|@@) ?/.test(line)) return [{ text: line, tone: "faint" }];
-  return [{ text: line, tone: line.startsWith("+") ? "good" : "bad" }];
 }

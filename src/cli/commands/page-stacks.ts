@@ -1,5 +1,5 @@
+import type { DeclaredFamily } from "../../agent/children/tree-walk.ts";
 import type { Replica } from "../../agent/manager/replica.ts";
-import { type DeclaredFamily, familyOf } from "../../agent/operations/reach.ts";
 import { Reconciler } from "../../agent/reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../../agent/runtime/configured-stacks.ts";
 import type { StackSetup } from "../../agent/runtime/setup.ts";
@@ -44,7 +44,7 @@ export async function findActionStacks(
     setup.config.parent !== undefined;
   const reaches = isParent && ["sync", "confirm", "rollback", "resume"].includes(verb);
   if (replica.running.get(name) !== undefined || !(plans || reaches)) {
-    return { family: familyOf(replica.running), open: openerOf(setup, setup.stacks) };
+    return { family: replica.running.children.family, open: openerOf(setup, setup.stacks) };
   }
   const configured = replica.stacks.filter(({ parent }) => parent === undefined);
   const config = { ...agent.config, stacks: configured };

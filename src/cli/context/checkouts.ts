@@ -20,6 +20,8 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { PreviewSource } from "../arguments/command.ts";
 import type { CommandContext } from "./command-context.ts";
 
+type Renderable = RenderableStack & { readonly source: SourcePort };
+
 /** `isUnreachable` is set if a server did not answer or may need a Secret, which says nothing about the stack's files. */
 export type OfflineResult = CheckOutResult & { readonly isUnreachable?: boolean };
 
@@ -145,7 +147,7 @@ export async function checkOutForCluster(
   const resources = new Map((await inspector.listResources()).map((each) => [kindKey(each), each]));
   const asStack = inspector.clusterAs(stack.serviceAccount);
   const inputs = await new InputSources(stack, asStack).read();
-  const renderable: RenderableStack = {
+  const renderable: Renderable = {
     ...openRenderable(stack, config, context, preview),
     cluster: {
       readCapabilities: async (isFresh) => inspector.cluster.readCapabilities(isFresh),
@@ -178,7 +180,7 @@ function openRenderable(
   config: AgentConfig,
   context: CommandContext,
   preview: PreviewSource | undefined,
-): RenderableStack {
+): Renderable {
   const cache = openSourceCache();
   const renders = context.renders?.get(stack.name) ?? cache.renders;
   context.renders?.set(stack.name, renders);

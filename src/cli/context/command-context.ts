@@ -17,6 +17,7 @@ import type { LeasePort } from "../../ports/lease-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
 import type { PageAddress, PageClient } from "../../ports/page-client.ts";
+import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import type { ScriptPort } from "../../ports/script-port.ts";
@@ -94,6 +95,11 @@ export interface CommandContext {
   readonly connectTo: (config: AgentConfig) => ClusterPort;
   /** `section` is where the configuration has the forge's keys, for messages. */
   readonly openForge: (config: PullRequestConfig, section: string) => ForgePort;
+  /** Opens the forge and the branches of a stack's top-level stack, if it has a forge. */
+  readonly openPullRequests: (
+    config: AgentConfig,
+    stack: StackConfig,
+  ) => PullRequestPorts | undefined;
   /** Opens the status files that the agents write to a stack's repository. */
   readonly openStatusReader: (config: AgentConfig, stack: StackConfig) => StatusReaderPort;
   /** Serves the page of the fleet on loopback. @throws {ListenError} */

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import type { DeclaredFamily } from "../../agent/children/tree-walk.ts";
 import { declaresChildren } from "../../core/children/settings/names.ts";
 import { type StackTree } from "../../core/children/tree.ts";
 import type { AgentConfig, StackConfig } from "../../core/config/agent-config.ts";
@@ -27,6 +28,7 @@ export interface LoadedConfig {
   readonly preview?: PreviewSource;
   /** The children that Git declares, by the parent's name. They are also in `config.stacks`. */
   readonly children?: StackTree["children"] | undefined;
+  readonly family?: DeclaredFamily | undefined;
   /** The state ConfigMaps of the children, by name, if the command looked for them. */
   readonly childStates?:
     | ReadonlyMap<string, RecordedChild & { readonly live: JsonObject }>

@@ -29,6 +29,7 @@ const ACTIVITIES: Readonly<
   restore: "Restoring the backup",
   resume: "Resuming",
   retry: "Requesting the retry",
+  promote: "Comparing the versions",
   rollback: "Working on the rollback",
   run: undefined,
   status: "Reading the status",

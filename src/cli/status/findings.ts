@@ -3,7 +3,7 @@ import { explainDeclined, explainPullRequest } from "../../core/report/messages/
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { ALLOW_HINT } from "../../core/report/messages/drift.ts";
 import { explainRestart } from "../../core/report/messages/outcomes.ts";
-import { explainPromotion } from "../../core/report/messages/promotion.ts";
+import { explainPromotion, explainVersionPromotion } from "../../core/report/messages/promotion.ts";
 import type {
   FightStatus,
   RestartStatus,
@@ -48,7 +48,7 @@ export function listFindings(
   stack: StackStatus,
   { nowMs, tense }: { readonly nowMs: number; readonly tense: "done" | "planned" },
 ): readonly Line[] {
-  const { chart, helmRevision, promotion, pullRequest } = stack;
+  const { chart, helmRevision, pullRequest } = stack;
   const { declined = [], drift, fights, restarts = [], unpinned = [] } = stack;
   const name = createObjectNamer(stack);
   const view = { name, nowMs, tense };
@@ -74,8 +74,7 @@ export function listFindings(
   const latestRestarts = restarts.slice(0, RESTARTS_MAX);
   add("restart", "faint", ...latestRestarts.map((each) => describeRestart(each, view)));
   if (pullRequest) add("proposed", "wait", explainPullRequest(pullRequest));
-  const promotionTone = promotion?.state === "failed" ? "bad" : "faint";
-  if (promotion) add("promotion", promotionTone, explainPromotion(promotion));
+  lines.push(...listPromotions(stack));
   const declinedTexts = declined.slice(0, DECLINED_MAX).map((each) => explainDeclined(each, name));
   add("declined", "faint", ...declinedTexts, ...overflowNotice(declined.length - DECLINED_MAX));
   return [
@@ -86,6 +85,14 @@ export function listFindings(
       findingLine("warning", where === "" ? what : `${where}: ${what}`, "faint"),
     ),
   ];
+}
+
+function listPromotions({ promotion, versionPromotion }: StackStatus): readonly Line[] {
+  const state = (promotion ?? versionPromotion)?.state;
+  const text = promotion
+    ? explainPromotion(promotion)
+    : versionPromotion && explainVersionPromotion(versionPromotion);
+  return text ? [findingLine("promotion", text, state === "failed" ? "bad" : "faint")] : [];
 }
 
 function listChecks({ checks = [] }: StackStatus, name: ObjectNamer): readonly Line[] {

@@ -132,6 +132,7 @@ interface NormalisedStackKeys {
   readonly disabledHooks?: DisabledHooks | undefined;
   readonly installRetries?: number | undefined;
   readonly promote?: PromoteConfig | undefined;
+  readonly versionPromotion?: VersionPromotion | undefined;
   readonly windows?: readonly DeploymentWindow[] | undefined;
   /** The service account to impersonate in every request for the stack's objects. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
@@ -395,6 +396,15 @@ export interface PromoteConfig {
    */
   readonly head: string | undefined;
   readonly clusters: readonly WaveCluster[];
+}
+
+/** `promote` with `to`. */
+export interface VersionPromotion {
+  /** A stack's name, or a path from the repository's root. One with `{name}` is only for the children. */
+  readonly to: string;
+  readonly afterMs: number | undefined;
+  /** The ancestor whose target `to` is. This stack's own is its counterpart below that. */
+  readonly inheritedFrom?: string;
 }
 
 /** An entry of `promote.clusters`. */

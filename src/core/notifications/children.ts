@@ -21,6 +21,7 @@ const SUMMARIES: Readonly<Record<Notification["event"], string>> = {
   held: "wait for a deployment window",
   "promotion-proposed": "have a pull request for a promotion",
   promoted: "were promoted",
+  "promotion-failed": "cannot be promoted",
 };
 
 /**

@@ -4,6 +4,7 @@ import { readablePath } from "../../core/model/object/pointer.ts";
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import { ALLOW_HINT, explainAction } from "../../core/report/messages/drift.ts";
 import { explainOrphan, explainRestart } from "../../core/report/messages/outcomes.ts";
+import { explainVersionPromotion } from "../../core/report/messages/promotion.ts";
 import type { CheckStatus } from "../../core/state/status/judgement.ts";
 import {
   type DriftStatus,
@@ -49,7 +50,9 @@ export function renderProgress(context: StackContext): ElementContent {
   const { status } = context.stack;
   return renderLists(context, {
     Checks: { entries: (status.checks ?? []).map((each) => renderCheck(each, context)) },
-    Promotion: { entries: renderPromotion(context.stack) },
+    Promotion: {
+      entries: [...renderPromotion(context.stack), ...renderVersionPromotion(context.stack)],
+    },
     "No longer in Git": listOrphans(context),
   });
 }
@@ -130,6 +133,21 @@ function renderPromotion(stack: StackContext["stack"]): readonly PageNode[] {
   const tone = promotion.state === "failed" ? "bad" : "quiet";
   const text = html.p(describePromotion(promotion));
   return [entryElement({ iconName, tone }, text)];
+}
+
+function renderVersionPromotion({ status }: StackContext["stack"]): readonly PageNode[] {
+  if (status.versionPromotion === undefined) return [];
+  const { offer, state } = status.versionPromotion;
+  const content = html.p(
+    sentence(linkUrl(explainVersionPromotion(status.versionPromotion), offer?.url)),
+  );
+  const iconName = state === "promoted" ? "ready" : "clock";
+  return [
+    entryElement(
+      state === "failed" ? { iconName: "alert", tone: "bad" } : { iconName, tone: "quiet" },
+      content,
+    ),
+  ];
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */

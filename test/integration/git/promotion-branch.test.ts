@@ -11,16 +11,27 @@ async function openRepository() {
   const { folder, url } = await fixture.makeRepository();
   const commits: string[] = [];
   for (const name of FILES) commits.push(await commitFiles(folder, { files: { [name]: name } }));
-  return { commits, promotion: fixture.openPromotion(url) };
+  return { commits, folder, promotion: fixture.openPromotion(url) };
 }
 
 test("the new commits are those that the target branch lacks, or all if it is missing", async () => {
   const { commits, promotion } = await openRepository();
-  const first = await promotion.listNewCommits("production", commits[1]);
-  expect(first).toEqual(new Set(commits.slice(0, 2)));
+  const first = await promotion.previewMerge("production", commits[1]);
+  expect(first).toEqual({ commits: new Set(commits.slice(0, 2)) });
   await promotion.fastForward("production", commits[1], () => true);
-  const later = await promotion.listNewCommits("production", commits[3]);
-  expect(later).toEqual(new Set(commits.slice(2, 4)));
+  const later = await promotion.previewMerge("production", commits[3]);
+  expect(later).toEqual({ commits: new Set(commits.slice(2, 4)), base: commits[1] });
+});
+
+test.each([
+  ["the same file", { "3": "other" }, "3"],
+  ["the same file in the same way", { "3": "3" }, undefined],
+  ["another file", { "0": "other" }, undefined],
+])("a branch that has changed %s conflicts only as Git would say", async (_, files, conflict) => {
+  const { commits, folder, promotion } = await openRepository();
+  await commitFiles(folder, { files, branch: "production", from: commits[1] });
+  const merge = await promotion.previewMerge("production", commits[3]);
+  expect(merge).toMatchObject({ base: commits[1], conflict });
 });
 
 test("a commit's neighbors are the tips just after and before it, and it has none without a later one", async () => {

@@ -59,6 +59,19 @@ describe("The branch of a pull request", () => {
     expect(await git(folder, ["show", `${BRANCH}:README`])).toBe("hello again\n");
   });
 
+  test.each([
+    ["another file", "trunk", { README: "new\n" }],
+    ["the same line", "main", { "shop/web.yaml": "replicas: 2\n" }],
+  ])("for another branch that has changed %s, is made on %s", async (_, parent, files) => {
+    const { folder, base, branch } = await open();
+    await git(folder, ["branch", "trunk", base]);
+    await commitFiles(folder, { files, branch: "trunk" });
+    await rebuild(branch, { base, files: EDIT, onto: "trunk" });
+    const tip = (await git(folder, ["rev-parse", parent])).trim();
+    expect(await branch.findTip()).toMatchObject({ base: tip });
+    expect(await git(folder, ["show", `${BRANCH}:shop/web.yaml`])).toBe("replicas: 3\n");
+  });
+
   test("is not created if the base already has the same files", async () => {
     const { base, branch } = await open();
     const files = new Map([["README", "hello\n"]]);

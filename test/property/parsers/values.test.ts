@@ -22,6 +22,7 @@ import {
 import { checkRegex } from "../../../src/core/config/values/rules.ts";
 import { parseWindowSchedule } from "../../../src/core/config/values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../../../src/core/config/values/text.ts";
+import { parseImage } from "../../../src/core/drift/adopt/built/render-comparison.ts";
 import {
   elementKey,
   formatPath,
@@ -102,6 +103,13 @@ describeParser("a chart's or tag's version", {
   parse: parseLooseVersion,
   samples: ["v2026.01.1-rc.1+b7", "3.2"],
   worstCases: [["1-", "a.", "!"]],
+});
+
+describeParser("an image", {
+  parse: parseImage,
+  acceptsAll: true,
+  samples: ["registry.example:5000/shop/web:1.2@sha256:ab", "web"],
+  worstCases: [["a", ":/@", "!"]],
 });
 
 describeParser("a version range", {

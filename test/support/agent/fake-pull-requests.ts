@@ -11,11 +11,13 @@ export class FakePullRequests implements PullRequestPorts {
   readonly base: PullRequestPorts["base"];
   readonly branches = new Map<string, FakeForge>();
   labels: readonly string[] = [];
+  readStatusFiles: PullRequestPorts["readStatusFiles"] = async () => [];
   /** While set, every request throws it. */
   error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: FakeForge["onRequest"] = () => undefined;
-  readonly #forgesByPullNumber: FakeForge[] = [];
+  /** For each number among all branches: the branch, and the number in its `FakeForge`. */
+  readonly #pulls: (readonly [FakeForge, number])[] = [];
   readonly forge: ForgePort = {
     limits: { body: 10_000, title: 200, description: 140 },
     findPullRequest: async (query) =>
@@ -23,16 +25,22 @@ export class FakePullRequests implements PullRequestPorts {
     createPullRequest: async (request) => {
       const branch = this.branchOf(request.head);
       const created = await branch.createPullRequest(request);
-      return { ...created, number: this.#forgesByPullNumber.push(branch) };
+      return { ...created, number: this.#pulls.push([branch, created.number]) };
     },
     updatePullRequest: async (number, content) =>
-      this.#forgeOfPull(number).updatePullRequest(1, content),
-    addLabels: async (number, labels) => this.#forgeOfPull(number).addLabels(1, labels),
-    requestReview: async (number, name) => this.#forgeOfPull(number).requestReview(1, name),
-    comment: async (number, body) => this.#forgeOfPull(number).comment(1, body),
-    hasComment: async (number, prefix) => this.#forgeOfPull(number).hasComment(1, prefix),
-    listCommitMessages: async (number) => this.#forgeOfPull(number).listCommitMessages(1),
-    closePullRequest: async (number) => this.#forgeOfPull(number).closePullRequest(1),
+      this.#forgeOfPull(number).updatePullRequest(this.#localNumber(number), content),
+    addLabels: async (number, labels) =>
+      this.#forgeOfPull(number).addLabels(this.#localNumber(number), labels),
+    requestReview: async (number, name) =>
+      this.#forgeOfPull(number).requestReview(this.#localNumber(number), name),
+    comment: async (number, body) =>
+      this.#forgeOfPull(number).comment(this.#localNumber(number), body),
+    hasComment: async (number, prefix) =>
+      this.#forgeOfPull(number).hasComment(this.#localNumber(number), prefix),
+    listCommitMessages: async (number) =>
+      this.#forgeOfPull(number).listCommitMessages(this.#localNumber(number)),
+    closePullRequest: async (number) =>
+      this.#forgeOfPull(number).closePullRequest(this.#localNumber(number)),
     findFileUrl: async () => undefined,
     setCommitStatus: async () => undefined,
     findCommitStatus: async () => undefined,
@@ -63,12 +71,22 @@ export class FakePullRequests implements PullRequestPorts {
   }
 
   /** Replaces a pull request's number in its `FakeForge` by its number among all branches. */
-  #withGlobalNumber<Pull extends object>(head: string, pull: Pull | undefined): Pull | undefined {
-    return pull && { ...pull, number: this.#forgesByPullNumber.indexOf(this.branchOf(head)) + 1 };
+  #withGlobalNumber<Pull extends { number: number }>(
+    head: string,
+    pull: Pull | undefined,
+  ): Pull | undefined {
+    const index = this.#pulls.findIndex(
+      ([forge, number]) => forge === this.branchOf(head) && number === pull?.number,
+    );
+    return pull && { ...pull, number: index + 1 };
+  }
+
+  #localNumber(number: number): number {
+    return this.#pulls[number - 1]?.[1] ?? 0;
   }
 
   #forgeOfPull(number: number): FakeForge {
-    const forge = this.#forgesByPullNumber[number - 1];
+    const [forge] = this.#pulls[number - 1] ?? [];
     if (forge === undefined) throw new Error(`no pull request ${number}`);
     return forge;
   }

@@ -50,10 +50,14 @@ export async function runWaveAgent(
   const crashing = new Set<string>();
   hooks.promotion = {
     contains: async () => false,
-    listNewCommits: async (_, commit) =>
-      new Set(
-        history.slice(history.indexOf(promoted.at(-1) ?? "") + 1, history.indexOf(commit) + 1),
+    previewMerge: async (_, commit) => ({
+      commits: new Set(
+        history
+          .slice(history.indexOf(promoted.at(-1) ?? "") + 1, history.indexOf(commit) + 1)
+          .toReversed(),
       ),
+      base: promoted.at(-1),
+    }),
     async findNeighbors(commits, tips) {
       const neighbors = new Map<string, Map<string, TreeChanges>>();
       for (const commit of commits) {

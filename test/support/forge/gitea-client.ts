@@ -103,11 +103,11 @@ export class GiteaClient {
   }
 
   /** Merges as soon as the server has finished its mergeability check. */
-  async merge(path: string, number: number): Promise<void> {
+  async merge(path: string, number: number, method = "merge"): Promise<void> {
     const deadline = Date.now() + 30_000;
     for (;;) {
       try {
-        await this.request("POST", `/repos/${path}/pulls/${number}/merge`, { Do: "merge" });
+        await this.request("POST", `/repos/${path}/pulls/${number}/merge`, { Do: method });
         return;
       } catch (error) {
         if (!/: 405 /.test(String(error)) || Date.now() > deadline) throw error;

@@ -7,6 +7,7 @@ import type { PromotionPort } from "../../../ports/promotion-port.ts";
 import type { CommitRelation } from "../../../ports/source-port.ts";
 import { openSeparateConnection, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { RemoteRepository } from "../remote/repository.ts";
+import { CONFLICT, mergeFilesAt } from "./merge.ts";
 
 /** Opens a remote repository for promoting commits to its branches. */
 export function openPromotion(config: SourceConfig, options: RepositoryOptions): PromotionPort {
@@ -27,6 +28,17 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
 
   async function readTree(commit: string): Promise<readonly TreeEntry[]> {
     return repository.read(commit, async (reader) => reader.readTree(commit, "."));
+  }
+
+  async function findConflict(
+    commits: readonly [string, string, string],
+  ): Promise<string | undefined> {
+    const [ours, common, theirs] = commits;
+    const base = await readTree(common);
+    const { files } = new TreeChanges(base, await readTree(ours));
+    const paths = [...files.intersection(new TreeChanges(base, await readTree(theirs)).files)];
+    const merged = await clone.withRepair(async () => mergeFilesAt(clone.store, commits, paths));
+    return paths.find((path) => merged.get(path) === CONFLICT);
   }
 
   return {
@@ -52,14 +64,21 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
       const { relation } = await compare(branch, commit);
       return relation && (relation === "same" || relation === "descendant");
     },
-    async listNewCommits(branch, commit) {
-      const { tip } = await compare(branch, commit);
-      if (tip === undefined) await clone.deepen();
-      return repository.read(commit, async (reader) => {
-        const added = await reader.listAncestors(commit);
-        for (const each of await reader.listAncestors(tip)) added.delete(each);
-        return added;
-      });
+    async previewMerge(branch, commit) {
+      const { tip, relation } = await compare(branch, commit);
+      if (relation !== "ancestor") await clone.deepen();
+      const [own, others] = await repository.read(commit, async (reader) => [
+        await reader.listAncestors(commit),
+        await reader.listAncestors(tip),
+      ]);
+      const commits = own.difference(others);
+      const base = relation === "ancestor" ? tip : own.values().find((each) => others.has(each));
+      const isForward = tip === undefined || base === undefined || base === tip;
+      return {
+        commits,
+        base,
+        conflict: isForward ? undefined : await findConflict([tip, base, commit]),
+      };
     },
     async fastForward(branch, commit, mayPush) {
       const { tip, relation } = await compare(branch, commit);

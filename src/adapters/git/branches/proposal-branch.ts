@@ -1,7 +1,6 @@
 import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
-import { mergeLines } from "../../../core/model/base/line-merge.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ProposalBranchPort, ProposalChange } from "../../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../../ports/pull-request-ports.ts";
@@ -9,6 +8,7 @@ import type { RemoteClone } from "../remote/clone.ts";
 import { openSeparateConnection, type RepositoryOptions } from "../remote/clone-settings.ts";
 import { type GitCommit, parseGitCommit } from "../store/commit-format.ts";
 import { type Authorship, readFilesAt, stageCommit } from "../store/commit-writer.ts";
+import { CONFLICT, mergeFile, mergeFilesAt } from "./merge.ts";
 
 type Options = RepositoryOptions & { readonly clock: ClockPort };
 
@@ -26,7 +26,11 @@ export function openProposalBranch(
   options: Options,
 ): ProposalBranchPort {
   const clone = openSeparateConnection(config, { purpose: PURPOSE }, options);
-  const branch = openBranch(clone, { ...proposal, mustBeOnSourceTip: true }, options.clock);
+  const branch = openBranch(
+    clone,
+    { ...proposal, source: config.branch, mustBeOnSourceTip: true },
+    options.clock,
+  );
   return { ...branch, close: async () => clone.close() };
 }
 
@@ -47,7 +51,11 @@ export function openProposalBranches(
   const runExclusively = pLimit(1);
   return {
     branchOf(branch) {
-      const { findTip, rebuild } = openBranch(clone, { ...authorship, branch }, options.clock);
+      const { findTip, rebuild } = openBranch(
+        clone,
+        { ...authorship, branch, source: config.branch },
+        options.clock,
+      );
       return {
         findTip: async () => await runExclusively(findTip),
         rebuild: async (change) => await runExclusively(rebuild, change),
@@ -59,6 +67,7 @@ export function openProposalBranches(
 
 interface BranchSettings extends Authorship {
   readonly branch: string;
+  readonly source: string;
   /** Whether the base must be the source branch's tip. */
   readonly mustBeOnSourceTip?: true;
 }
@@ -66,7 +75,7 @@ interface BranchSettings extends Authorship {
 /** @param clone A clone of the source branch. */
 function openBranch(
   clone: RemoteClone,
-  { branch, committer, sign, mustBeOnSourceTip }: BranchSettings,
+  { branch, committer, sign, source, mustBeOnSourceTip }: BranchSettings,
   clock: ClockPort,
 ): Omit<ProposalBranchPort, "close"> {
   /** Fetches and parses a commit. Returns `undefined` if it is unavailable or malformed. */
@@ -83,16 +92,8 @@ function openBranch(
     return clone.withRepair(async () => {
       const { store } = clone;
       const paths = [...files.keys()];
-      const versions: ReadonlyMap<string, string>[] = [];
-      for (const commit of [base, earlierBase, tip.commit]) {
-        versions.push(await readFilesAt(store, commit, paths));
-      }
-      const isSameResult = paths.every((path) => {
-        const [ours = "", common = "", theirs = ""] = versions.map((texts) => texts.get(path));
-        const lines = [ours, common, theirs].map((text) => text.split("\n"));
-        return (ours === common ? theirs : mergeLines(lines)?.join("\n")) === files.get(path);
-      });
-      if (!isSameResult) return false;
+      const merged = await mergeFilesAt(store, [base, earlierBase, tip.commit], paths);
+      if (paths.some((path) => merged.get(path) !== files.get(path))) return false;
       const copies = new Map(paths.map((path) => [path, { from: tip.commit }]));
       const change = { files: copies, message, allowsEmpty: true };
       const staged = await stageCommit({ store, parent: earlierBase, change, committer, atMs: 0 });
@@ -115,20 +116,23 @@ function openBranch(
       return { commit, isOurs: actual === ours, ...(parents.length === 1 && { base: parents[0] }) };
     },
     // Rewrites the branch as one commit on `base`.
-    async rebuild(change) {
-      const { base, files, expected, acceptsMessage = () => true } = change;
+    async rebuild(wanted) {
+      const { expected, acceptsMessage = () => true, onto = source } = wanted;
       const sourceTip = await clone.findAndFetchTip();
-      if (sourceTip !== base && mustBeOnSourceTip) return { kind: "lost-race", isBehind: true };
-      const commitsToCopyFrom = [...files.values()].flatMap((content) =>
-        typeof content === "string" ? [] : (content?.from ?? []),
-      );
+      if (sourceTip !== wanted.base && mustBeOnSourceTip) {
+        return { kind: "lost-race", isBehind: true };
+      }
+      const expectedTip = expected === undefined ? undefined : await readCommit(expected);
+      const moved = onto === source ? undefined : await moveOnto(clone, wanted, onto);
+      // The source's history cannot show that the branch is on an earlier commit of the other one.
+      const change = moved ? { ...moved, earlierBase: expectedTip?.parents.join() } : wanted;
+      const { base } = change;
       const staged = await clone.withRepair(async () => {
-        for (const commit of new Set([base, ...commitsToCopyFrom])) await clone.fetchCommit(commit);
+        await fetchCommitsOf(clone, change);
         const { store } = clone;
         return stageCommit({ store, parent: base, change, committer, sign, atMs: clock.now() });
       });
       if (staged === undefined) return { kind: "empty" };
-      const expectedTip = expected === undefined ? undefined : await readCommit(expected);
       if (expected !== undefined && expectedTip && acceptsMessage(expectedTip.message)) {
         const isUpToDate =
           expectedTip.parents.join() === base
@@ -144,4 +148,42 @@ function openBranch(
       });
     },
   };
+}
+
+async function fetchCommitsOf(clone: RemoteClone, { base, files }: ProposalChange): Promise<void> {
+  const copied = [...files.values()].flatMap((it) =>
+    typeof it === "string" ? [] : (it?.from ?? []),
+  );
+  for (const commit of new Set([base, ...copied])) await clone.fetchCommit(commit);
+}
+
+/**
+ * The same change on the tip of another branch, so that merging it brings none of the source branch's own commits.
+ * `undefined` if they conflict, which the forge then shows.
+ */
+async function moveOnto(
+  clone: RemoteClone,
+  change: ProposalChange,
+  branch: string,
+): Promise<ProposalChange | undefined> {
+  const base = await clone.findTipOfBranch(branch);
+  if (base === undefined) {
+    throw new SourceError("no-such-branch", `the base branch ${branch} does not exist`);
+  }
+  async function read(commit: string, path: string): Promise<string | undefined> {
+    return (await readFilesAt(clone.store, commit, [path])).get(path);
+  }
+  return clone.withRepair(async () => {
+    for (const each of [change, { ...change, base }]) await fetchCommitsOf(clone, each);
+    const files = new Map(change.files);
+    for (const [path, file] of change.files) {
+      const [ours, common] = [await read(base, path), await read(change.base, path)];
+      if (ours === common) continue;
+      const theirs = typeof file === "string" ? file : file && (await read(file.from, path));
+      const merged = mergeFile(ours, common, theirs ?? undefined);
+      if (merged === CONFLICT) return undefined;
+      files.set(path, merged ?? null);
+    }
+    return { ...change, base, files };
+  });
 }

@@ -2,10 +2,10 @@ import { dequal } from "dequal";
 import type { PromoteConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { memoize } from "../../../core/model/base/memoize.ts";
+import { shortCommit } from "../../../core/model/base/text.ts";
 import { formatTime } from "../../../core/model/base/time.ts";
 import { withinMsOf } from "../../../core/release/judgement/observation.ts";
 import type { StoredCandidates } from "../../../core/release/promotion/candidate-log.ts";
-import { listPromotedVersions } from "../../../core/release/promotion/changes.ts";
 import {
   decidePromotion,
   judgeProposal,
@@ -15,22 +15,24 @@ import {
   type WaveReport,
 } from "../../../core/release/promotion/decision.ts";
 import {
+  describeConflict,
   describePromotionEvent,
+  describePromotionFailure,
   explainPromotion,
-  listChanges,
-  type PromotedStack,
+  listEffects,
 } from "../../../core/report/messages/promotion.ts";
 import { because, wordsOf } from "../../../core/rollout/messages/message.ts";
 import type { PromotionStatus, StackStatus } from "../../../core/state/status/status-document.ts";
 import type { PromotionPort } from "../../../ports/promotion-port.ts";
-import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
+import { type Backoff, isLasting, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { pause } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
 import type { Notifier } from "../notifier.ts";
+import { findEffects } from "./effects.ts";
 import { HealthMonitor, type MonitorDeps, SAMPLE_INTERVAL_MS } from "./health-monitor.ts";
 import { PromotionProposal } from "./proposal.ts";
 import { findRequiredStacks } from "./required-stacks.ts";
-import { createHider, StatusPublisher } from "./status-publisher.ts";
+import { StatusPublisher } from "./status-publisher.ts";
 import { type WaveDeps, WaveReports } from "./wave-reports.ts";
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
@@ -65,6 +67,8 @@ export class Promoter {
   #comparedTip = "";
   #wave: WaveReports | undefined;
   #retryAtMs = 0;
+  #failureCount = 0;
+  #isFailureNotified = false;
   #proposal: PromotionProposal | undefined;
 
   constructor(deps: Deps) {
@@ -85,6 +89,7 @@ export class Promoter {
       ...this.#status,
       ...(reportBranches.length > 0 && { reportBranches }),
       ...(proposal && { proposal }),
+      ...(this.#isFailureNotified && { failureNotified: true as const }),
     };
     return { ...(promotion && { promotion }), ...this.#monitor.log.stored };
   }
@@ -109,9 +114,10 @@ export class Promoter {
     if (promotion !== undefined) this.#restoreStatus(promotion);
   }
 
-  #restoreStatus({ proposal, reportBranches, ...stored }: PromotionStatus): void {
+  #restoreStatus({ failureNotified, proposal, reportBranches, ...stored }: PromotionStatus): void {
+    this.#isFailureNotified = failureNotified === true;
     this.#done = stored.commit === this.#monitor.log.passed?.commit ? stored : undefined;
-    this.#status = (reportBranches ?? proposal) ? stored : this.#done;
+    this.#status = (reportBranches ?? proposal ?? failureNotified) ? stored : this.#done;
   }
 
   /** Also keeps the status file, in which the promoters of other clusters read this one's health. */
@@ -212,6 +218,8 @@ export class Promoter {
     const { log } = this.#monitor;
     this.#done = status;
     this.#lostCommits.clear();
+    this.#failureCount = 0;
+    this.#isFailureNotified = false;
     log.recordPassed(status.branch, status.commit);
     if (status.state === "promoted") log.recordPromoted(status.commit);
     if (this.#statusFile === undefined) log.forgetPassedTips();
@@ -224,12 +232,24 @@ export class Promoter {
   ): Promise<void> {
     const commit = this.#proposal?.current?.commit;
     if (commit === undefined) return;
-    const verdict = (await this.#isLost(commit)) ? LOST : judgeProposal(commit, facts);
+    const verdict = await this.#judge(branch, commit, facts);
     const isRetryDue = this.#deps.setup.ports.clock.now() >= this.#retryAtMs;
     const end = await this.#proposal?.follow(verdict, isUrgent && isRetryDue);
     if (end !== undefined) this.#finish({ branch, ...end });
     else if (verdict !== undefined) this.#done &&= withVerdict(this.#done, verdict);
     if (this.#status?.commit === this.#done?.commit) this.#setStatus(this.#done);
+  }
+
+  async #judge(
+    branch: string,
+    commit: string,
+    facts: PromotionFacts,
+  ): Promise<ProposalVerdict | undefined> {
+    const verdict = (await this.#isLost(commit)) ? LOST : judgeProposal(commit, facts);
+    const quote = this.#proposal?.conflict;
+    if (quote === undefined || verdict?.state === "withdrawn") return verdict;
+    this.#notifyFailure(branch, commit, quote);
+    return { state: "failure", ...because({ code: "PushFailed", quote }) };
   }
 
   /** Whether a force-push has removed the proposed commit. Git is asked once for each tip. */
@@ -266,6 +286,10 @@ export class Promoter {
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       this.#retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: clock.now(), error });
+      this.#failureCount += 1;
+      if (isLasting({ count: this.#failureCount, error })) {
+        this.#notifyFailure(target.branch, commit, error.message);
+      }
       return { state: "failed", ...because({ code: "PushFailed", quote: error.message }) };
     }
   }
@@ -282,31 +306,37 @@ export class Promoter {
     if (isMerged === undefined && head !== undefined) {
       throw new SourceError("not-found", `the branch ${branch} does not exist; create it`);
     }
-    const changes = this.#listChanges(await git.listNewCommits(branch, commit));
+    const merge = await git.previewMerge(branch, commit);
+    if (merge.conflict !== undefined) {
+      throw new SourceError("push-refused", describeConflict(branch, merge.conflict));
+    }
+    const stacks = this.#requiredStacks;
+    const effects = await findEffects(this.#deps, { branch, commit, merge, stacks });
     // A pull request has its own `head` branch: one from the source branch would also get later,
     // untested commits.
     if (!(await git.fastForward(head ?? branch, commit, mayPush))) return undefined;
     if (head === undefined) {
-      notifier.announce(describePromotionEvent({ branch, commit, changes: listChanges(changes) }));
+      notifier.announce(
+        describePromotionEvent({ branch, commit, changes: listEffects(branch, effects) }),
+      );
       return { state: "promoted" };
     }
     const url = await this.#proposal?.open({
       commit,
-      changes,
+      effects,
       otherClusters: clusters.map(({ name }) => name).filter((name) => name !== setup.clusterName),
-      stacks: this.#requiredStacks.flatMap(({ name, parent }) => (parent ? [] : name)),
+      stacks: stacks.flatMap(({ name, parent }) => (parent ? [] : name)),
       afterMs: this.#afterMs,
     });
     return url === undefined ? undefined : { state: "proposed", url };
   }
 
-  #listChanges(commits: ReadonlySet<string>): readonly PromotedStack[] {
-    return this.#requiredStacks.flatMap(({ name }) => {
-      const stack = this.#deps.registry.get(name);
-      const log = stack?.source.changes.log;
-      const versions = stack && log && listPromotedVersions(log, commits, createHider(stack));
-      return versions === undefined ? [] : { name, versions };
-    });
+  /** Once, however many commits fail until one passes. */
+  #notifyFailure(branch: string, commit: string, reason: string): void {
+    if (this.#isFailureNotified) return;
+    this.#isFailureNotified = true;
+    const subject = `commit ${shortCommit(commit)} to branch ${branch}`;
+    this.#deps.notifier.announce({ ...describePromotionFailure(subject, reason), commit });
   }
 
   #setStatus(status: PromotionStatus | undefined): void {

@@ -2,10 +2,11 @@ import { AgentError, tolerate } from "../../../core/model/base/errors.ts";
 import { truncate } from "../../../core/model/base/text.ts";
 import type { ProposalVerdict } from "../../../core/release/promotion/decision.ts";
 import {
+  describeConflict,
   describePromotionEvent,
   describePromotionRequest,
   describeWithdrawal,
-  listChanges,
+  listEffects,
 } from "../../../core/report/messages/promotion.ts";
 import { because } from "../../../core/rollout/messages/message.ts";
 import type { PromotionStatus } from "../../../core/state/status/status-document.ts";
@@ -31,7 +32,7 @@ interface Route {
   readonly base: string;
 }
 
-type Facts = Omit<Parameters<typeof describePromotionRequest>[0], "cluster">;
+type Facts = Omit<Parameters<typeof describePromotionRequest>[0], "branch" | "cluster">;
 type StoredProposal = NonNullable<PromotionStatus["proposal"]>;
 
 /** How a proposal has ended, unless a user closed it. */
@@ -41,6 +42,8 @@ export type ProposalEnd = Pick<PromotionStatus, "commit" | "reason" | "state" | 
 export class PromotionProposal {
   /** The stack's status stores it. */
   current: StoredProposal | undefined;
+  /** Why the open pull request cannot be merged. */
+  conflict: string | undefined;
   readonly #deps: Deps;
   readonly #route: Route;
   #posted: (PostedStatus & { readonly commit: string; readonly atMs: number }) | undefined;
@@ -56,11 +59,15 @@ export class PromotionProposal {
     this.#deps = deps;
     this.#route = route;
     this.current = stored;
-    this.#pullRequest = new BranchPullRequest(deps, route, {
-      name: "the promotion's pull request",
-      decide: async (latest) =>
-        this.#offered ? this.#offer(this.#offered, latest) : this.#watch(latest),
-    });
+    this.#pullRequest = new BranchPullRequest(
+      deps,
+      { ...route, findBase: async () => route.base },
+      {
+        name: "the promotion's pull request",
+        decide: async (latest) =>
+          this.#offered ? this.#offer(this.#offered, latest) : this.#watch(latest),
+      },
+    );
   }
 
   /** Opens or updates the pull request. @returns its URL. @throws {ForgeError} */
@@ -104,24 +111,25 @@ export class PromotionProposal {
   #offer(facts: Facts, latest: PullRequest | undefined): Wish {
     const { notifier, setup } = this.#deps;
     const { clusterName: cluster, config, linkTo, mask } = setup;
-    const { changes, commit } = facts;
-    const proposal = { commit, changes: mask.apply(listChanges(changes)) };
+    const { commit, effects } = facts;
+    const branch = this.#route.base;
+    const proposal = { commit, changes: mask.apply(listEffects(branch, effects)) };
     const accept = ({ state, url }: PullRequest): void => {
       this.#url = url;
       if (state !== "open") return;
       this.current = proposal;
       this.#seen = state;
+      this.conflict = undefined;
     };
     // Do not propose a commit twice, even if its pull request was closed.
     if (latest?.body.includes(commit) === true) return void accept(latest);
-    const masked = mask.apply({ commit, changes });
-    const { title, body } = describePromotionRequest({ ...facts, ...masked, cluster });
+    const masked = mask.apply({ commit, effects });
+    const { title, body } = describePromotionRequest({ ...facts, ...masked, branch, cluster });
     return {
       kind: "offer",
       describe: () => ({ title, body: body + pageLink(linkTo(config.name)) }),
       onDone: (open) => {
         accept(open);
-        const branch = this.#route.base;
         notifier.announce(describePromotionEvent({ ...proposal, branch, url: open.url }));
       },
     };
@@ -140,6 +148,8 @@ export class PromotionProposal {
     // After a squash, only the forge knows. After a push by hand, only Git does.
     const isMerged = latest?.state === "merged" || (await git.contains(base, commit)) === true;
     this.#seen = isMerged ? "merged" : (latest?.state ?? "closed");
+    const { conflict } = this.#seen === "open" ? await git.previewMerge(base, commit) : {};
+    this.conflict = conflict && describeConflict(base, conflict);
     return undefined;
   }
 

@@ -3,6 +3,7 @@ import { isPending } from "../../../core/edits/proposals/outcomes.ts";
 import { editIdentity } from "../../../core/edits/proposals/proposal.ts";
 import type { StackEditLog } from "../../edits/stack-edit-log.ts";
 import type { LocalStacks } from "../../stacks/tip-state.ts";
+import { findBaseBranch } from "../base-branch.ts";
 import { BranchPullRequest, POLL_MS_MAX } from "../branch-pull-request.ts";
 import type { PublisherContext } from "../context.ts";
 import { currentInputs, type PullRequestContext, type PullRequestState } from "./edits.ts";
@@ -134,16 +135,29 @@ export class PullRequestPublisher {
     if (target === undefined) return undefined;
     const state = this.pullRequestState;
     const { labels = [], reviewers } = setup.config.reports.pullRequest ?? {};
-    const route = { ...target, base: setup.config.source.branch, labels, reviewers, store: state };
+    const otherBase = setup.config.source.branch;
+    const route = {
+      ...target,
+      findBase: async () => findBaseBranch(setup),
+      otherBase,
+      labels,
+      reviewers,
+      store: state,
+    };
     let before = { ...state };
     return new BranchPullRequest(this.#context, route, {
       name: "a drift pull request",
       errorOrigin: "forge",
       knownNumber: () => Math.max(0, ...state.proposals.map((each) => each.pullRequest)),
-      decide: async (latest) => {
+      decide: async (latest, base) => {
         before = { ...state };
         this.#hurryAfterRevert();
-        return decideUpdate(this.#context, target, latest);
+        return decideUpdate(
+          this.#context,
+          target,
+          latest,
+          latest?.base === otherBase ? otherBase : base,
+        );
       },
       onSettled: () => {
         // The next pass updates the status and the state ConfigMap.

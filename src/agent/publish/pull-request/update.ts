@@ -51,12 +51,14 @@ export interface PullRequestTarget {
  * What the stack's pull request should be, given the current proposals. A user's choice, close or merge is
  * recorded first.
  *
+ * @param branch The branch that it should target.
  * @throws {AgentError}
  */
 export async function decideUpdate(
   context: PullRequestContext,
   target: PullRequestTarget,
   latest: PullRequest | undefined,
+  branch: string,
 ): Promise<Wish> {
   const { pullRequestState: state, setup } = context;
   const open = latest?.state === "open" ? latest : undefined;
@@ -70,10 +72,10 @@ export async function decideUpdate(
   const isDue = setup.ports.clock.now() >= state.dueAtMs;
   if (isUnchangedOnForge && (!isDue || isUpToDate(context))) return undefined;
   state.publishedInputs = undefined;
-  if (latest !== undefined) await recordOutcome(context, target.forge, latest);
+  if (latest !== undefined) await recordOutcome(context, target.forge, latest, branch);
   const inputs = currentInputs(context);
   // If a user has changed its base branch, it is not updated, and no second one is opened.
-  if (open !== undefined && open.base !== setup.config.source.branch) {
+  if (open !== undefined && open.base !== branch) {
     const { number, url, base } = open;
     const offered = countOffered(state.proposals, number);
     state.pullRequest = reuseIfEqual(state.pullRequest, { number, url, offered, base });
@@ -118,9 +120,9 @@ async function recordOutcome(
   context: PullRequestContext,
   forge: ForgePort,
   latest: PullRequest,
+  branch: string,
 ): Promise<void> {
   const { pullRequestState: state, setup } = context;
-  const { branch } = setup.config.source;
   const { closed, finished = 0, newest, pushed } = state.notes;
   if (latest.number > newest) state.proposals = setOpenedNumber(state.proposals, latest.number);
   // The description is read only once, because a later edit may have the same key.

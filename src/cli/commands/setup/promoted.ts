@@ -1,6 +1,6 @@
 import { declaresChildren } from "../../../core/children/settings/names.ts";
 import { rootNameOf, type StackConfig } from "../../../core/config/agent-config.ts";
-import { listPromotionSources } from "../../../core/config/install/promotion-sources.ts";
+import { listPromotionSources } from "../../../core/config/promotions.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { describeValidationError } from "../../../core/model/base/problem.ts";
 import type { StacksByRef } from "./commits.ts";

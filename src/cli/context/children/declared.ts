@@ -1,6 +1,6 @@
 import { listArgoNamespace } from "../../../agent/children/argo-watch.ts";
+import type { DeclaredFamily } from "../../../agent/children/tree-walk.ts";
 import { resolveTree } from "../../../agent/children/tree-walk.ts";
-import type { DeclaredFamily } from "../../../agent/operations/reach.ts";
 import type { Declarations } from "../../../core/children/declarations/declarations.ts";
 import { findChildrenFromState } from "../../../core/children/recorded.ts";
 import type { ChildConfig } from "../../../core/children/settings/inheritance.ts";

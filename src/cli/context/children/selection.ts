@@ -115,6 +115,7 @@ export async function withSelectedStacksOf(
         config: { ...config, stacks: allStacks },
         stacks: selected.value,
         children: declared?.tree.children,
+        family: declared?.family,
         childStates,
         preview: { ...preview, byStack: declared?.previews },
       });

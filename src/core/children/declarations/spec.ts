@@ -53,6 +53,7 @@ const CHILD_KEYS: ReadonlyMap<string, readonly string[] | "all"> = new Map<
   ["dependsOn", "all"],
   ["windows", "all"],
   ["onFailure", ["rollback", "deletePods", "after", "within"]],
+  ["promote", ["to", "after"]],
   ["apply", ["force", "selfHeal", "manual"]],
   ["gates", ["progressDeadline", "inferOrder", "healthChecks", "stableFor", "analysis"]],
   ["prune", ["enabled", "limit"]],

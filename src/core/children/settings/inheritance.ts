@@ -130,9 +130,27 @@ function mergeSettings(
         : inherited.children,
     reports: sharesCommit ? inherited.reports : withoutValuesOrPullRequests(inherited.reports),
     ...environmentKeysOf(inherited, info),
-    // The top-level stack handles promotion and previews for all its descendants.
+    ...mergeVersionPromotion(parent, declared, info),
+    // The top-level stack promotes commits and posts previews for all its descendants.
     promote: undefined,
     previews: undefined,
+  };
+}
+
+function mergeVersionPromotion(
+  { name: parent, versionPromotion: above }: StackConfig,
+  { declaration, own }: ParsedDeclaration,
+  { environment }: ChildInfo,
+): Pick<StackConfig, "versionPromotion"> {
+  if (environment) return above ? { versionPromotion: undefined } : {};
+  const { afterMs = above?.afterMs, to } = own.versionPromotion ?? {};
+  if (to !== undefined) return { versionPromotion: { to, afterMs } };
+  if (above === undefined) return {};
+  const name = declaration.folderName ?? declaration.tool?.id.name ?? own.name;
+  const named = above.to.replaceAll("{name}", name);
+  return {
+    versionPromotion:
+      named === above.to ? { inheritedFrom: parent, ...above } : { to: named, afterMs },
   };
 }
 

@@ -49,6 +49,7 @@ export function* findBranchConflicts(own: StackBranches, all: readonly StackBran
   const promotionConflict = findPromotionConflict(own, inRepository);
   if (promotionConflict !== undefined) yield promotionConflict;
   yield* findWaveConflicts(own.stack);
+  yield* findTargetConflicts(own.stack);
   // Drift reports that were pushed to a source branch would be synced to the cluster.
   const synced = inRepository.find((each) => refsCollide(own.reportBranch, each.sourceBranch));
   if (synced === undefined) return;
@@ -112,6 +113,20 @@ function findPromotionConflict(
     `has the same branch as stacks[${first.index}].promote, but other settings`,
     "the same source ref, after, pullRequest and clusters, because they are promoted together",
   );
+}
+
+function* findTargetConflicts(stack: RawValue): Conflicts {
+  const promote = stack.at("promote");
+  const to = promote.text("to");
+  if (to === undefined) return;
+  if (promote.has("clusters", "pullRequest")) {
+    yield promote.conflict("has settings that need branch", "only to and after");
+  }
+  if (to.includes("{name}") && !stack.has("children")) {
+    yield promote
+      .at("to")
+      .conflict("has {name}, but the stack has no children", "a stack or folder");
+  }
 }
 
 /** Anyone who can push could forge an unsigned report, and a key that two clusters share lets one report for the other. */

@@ -156,12 +156,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
     },
     ...keysBesideHelm(input.helm),
     remotes: { allowHosts, credentials, trustedRootFile, allowUnpinned },
-    promote: input.promote && {
-      branch: input.promote.branch,
-      afterMs: input.promote.after,
-      head: input.promote.pullRequest ? `lockstep/${cluster}/${input.name}.promote` : undefined,
-      clusters: input.promote.clusters ?? [],
-    },
+    ...normalisePromotion(input, cluster),
     windows: input.windows?.map(({ duration, ...keys }) => ({ ...keys, durationMs: duration })),
     serviceAccount: input.serviceAccount && {
       namespace: input.namespace,
@@ -198,6 +193,18 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
       proposalMs: offer,
       pullRequest: normalisePullRequest(input, cluster),
     },
+  };
+}
+
+function normalisePromotion(
+  { name, promote }: ConfigFileStack,
+  cluster: string,
+): Required<Pick<StackConfig, "promote">> & Pick<StackConfig, "versionPromotion"> {
+  const { after: afterMs, branch, clusters = [], pullRequest, to } = promote ?? {};
+  const head = pullRequest === true ? `lockstep/${cluster}/${name}.promote` : undefined;
+  return {
+    promote: branch === undefined ? undefined : { branch, afterMs, head, clusters },
+    ...(to !== undefined && { versionPromotion: { to, afterMs } }),
   };
 }
 

@@ -22,6 +22,7 @@ export const NOTIFICATION_EVENTS = [
   "held",
   "promotion-proposed",
   "promoted",
+  "promotion-failed",
 ] as const;
 
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number];

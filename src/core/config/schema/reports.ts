@@ -8,7 +8,7 @@ import {
   checkReviewer,
   FORGES,
 } from "../values/forge-address.ts";
-import { checkEmail, checkPersonName, checkTrailer } from "../values/git.ts";
+import { checkBranch, checkEmail, checkPersonName, checkTrailer } from "../values/git.ts";
 import { checkManagerPattern, checkValueName } from "../values/rules.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import { boundedList, section, text } from "./fields.ts";
@@ -35,6 +35,11 @@ export const forgeKeys = {
 
 const pullRequest = section({
   ...forgeKeys,
+  base: text(checkBranch)
+    .optional()
+    .describe(
+      "Branch that pull requests target. If unset, the stack's own, or the one that is promoted to it.",
+    ),
   includeRights: z
     .boolean()
     .default(false)

@@ -337,7 +337,12 @@ const waveCluster = section({
 });
 
 const promote = section({
-  branch: text(checkBranch).describe("Branch that healthy commits are promoted to."),
+  to: text(STRING_CHECKS.plain)
+    .optional()
+    .describe(
+      "Stack or folder that gets the healthy versions by pull request. Children inherit it, with their name for `{name}`.",
+    ),
+  branch: text(checkBranch).optional().describe("Branch that healthy commits are promoted to."),
   after: text(checkDuration("0s", "168h"))
     .optional()
     .describe(
@@ -346,11 +351,16 @@ const promote = section({
   pullRequest: z
     .boolean()
     .default(false)
-    .describe("Open a pull request instead of pushing. Needs `reports.pullRequest`."),
+    .describe(
+      "With `branch`, open a pull request instead of pushing. Needs `reports.pullRequest`.",
+    ),
   clusters: z
     .array(waveCluster)
     .optional()
-    .describe("Other clusters that must report the commit healthy for `after`."),
+    .describe("With `branch`, other clusters that must report the commit healthy for `after`."),
+}).refine(({ branch, to }) => (branch === undefined) !== (to === undefined), {
+  message: "needs one target",
+  params: { expected: "exactly one of to and branch" },
 });
 
 const stack = section({

@@ -31,6 +31,11 @@ export class TreeChanges {
     this.#compare(before.slice(head, before.length - tail), after.slice(head, after.length - tail));
   }
 
+  /** The paths of the files that were added, changed or removed. */
+  get files(): ReadonlySet<string> {
+    return this.#files;
+  }
+
   touches(footprint: Footprint): boolean {
     return this.#touchesEveryFootprint || footprint.some((path) => this.#paths.has(path));
   }

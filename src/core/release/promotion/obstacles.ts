@@ -113,6 +113,7 @@ export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus):
     state === "held" &&
     // An open pull request must not be forgotten in a restart.
     proposal === undefined &&
+    promotion.failureNotified === undefined &&
     status.rollout === "complete" &&
     (why?.code === "StackIncomplete" || why?.code === "StackPruning") &&
     why.stack === status.name &&

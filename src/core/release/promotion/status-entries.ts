@@ -73,7 +73,14 @@ export function toReportedWave(
   { promote, source }: StackConfig,
   status: StackStatus["promotion"],
 ): Pick<StatusFile, "branch" | "promotion"> {
-  const { interruption, why, proposal: _, reportBranches: __, ...rest } = status ?? {};
+  const {
+    interruption,
+    why,
+    proposal: _,
+    reportBranches: __,
+    failureNotified: ___,
+    ...rest
+  } = status ?? {};
   // An interruption may quote private values, and so may its message.
   const current = { ...rest, ...(why && interruption === undefined && { why }) };
   return {

@@ -48,12 +48,7 @@ export function describeAdoption(
       ...undoing.get(drift),
       ...(drift.isRequested === true && !isInGit(reason) && describeKeptValue(drift)),
     })),
-    files: [...adoption.files].map(([path, text]) => ({
-      path,
-      diff: maskCredentials(
-        renderDiff(path, maskLines(context.files.get(path) ?? ""), maskLines(text)),
-      ),
-    })),
+    files: describeFileEdits(context.files, adoption.files),
     problems,
     refusals,
   };
@@ -81,6 +76,16 @@ function formatLocation({
   readonly line?: number;
 }): string {
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
+}
+
+export function describeFileEdits(
+  originals: ReadonlyMap<string, string>,
+  edited: ReadonlyMap<string, string>,
+): { readonly path: string; readonly diff: string }[] {
+  return [...edited].map(([path, text]) => ({
+    path,
+    diff: maskCredentials(renderDiff(path, maskLines(originals.get(path) ?? ""), maskLines(text))),
+  }));
 }
 
 /** The maximum number of added plus removed lines. Computing a diff takes quadratic time. */

@@ -19,7 +19,7 @@ import { explainHeld } from "./blockers.ts";
 import { explainDriftWithValues } from "./drift.ts";
 import { describeApiError } from "./errors.ts";
 import { explainOrphan } from "./outcomes.ts";
-import { explainPromotion } from "./promotion.ts";
+import { explainPromotion, explainVersionPromotion } from "./promotion.ts";
 import { describeState } from "./stack-state.ts";
 
 /** With more stacks than this, the status page and `lockstep status` show an overview. */
@@ -64,7 +64,7 @@ export function describeSize(stacks: readonly StackStatus[]): string {
 
 /** Describes the most severe fault: an error, stall, deadlock or other failure. */
 function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
-  const { refusals, problems, cycles, promotion, notEnforcing } = stack;
+  const { refusals, problems, cycles, notEnforcing } = stack;
   // An error with an empty id affects the whole stack. One in publishing stops no sync, so it comes last.
   const stackErrors = refusals.filter(({ id, code }) => id === "" && code !== "held-by-parent");
   const syncError = stackErrors.find((each) => reasonOfError(each) !== "PublishFailed");
@@ -79,9 +79,15 @@ function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined 
   if (validationError !== undefined) return describeValidationError(validationError);
   const [cycle] = cycles;
   if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(nameOf).join(" waits for ");
-  if (promotion?.state === "failed") return explainPromotion(promotion);
   const otherError = stackErrors[0] ?? refusals[0];
-  return otherError && describeApiError(otherError);
+  return findPromotionFault(stack) ?? (otherError && describeApiError(otherError));
+}
+
+function findPromotionFault({ promotion, versionPromotion }: StackStatus): string | undefined {
+  if (promotion?.state === "failed") return explainPromotion(promotion);
+  return versionPromotion?.state === "failed"
+    ? explainVersionPromotion(versionPromotion)
+    : undefined;
 }
 
 function findObjectFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {

@@ -12,6 +12,7 @@ import { checkSchema, standstillSchema } from "./judgement.ts";
 import { podChangeSchema } from "./pod-change.ts";
 import { promotionLogSchema } from "./promotion-log.ts";
 import { changeFields } from "./stack-change.ts";
+import { versionPromotionSchema } from "./version-promotion.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
 export const DRIFTS_KEPT_MAX = 100;
@@ -473,6 +474,8 @@ const promotion = z.object({
   url: z.string().exactOptional(),
   /** The branches of `promote.clusters` that have had a report. One that vanishes holds the wave. */
   reportBranches: z.array(z.string()).exactOptional(),
+  /** A failure was notified, and no commit has passed since. */
+  failureNotified: z.literal(true).exactOptional(),
   /** The commit of the pull request that is not merged yet, and what it moves. */
   proposal: z
     .object({
@@ -607,6 +610,8 @@ export const stackSchema = z.object({
   /** Only from `sync` and `wait`: the timeout passed while the stack was still making progress. */
   timedOut: z.literal(true).exactOptional(),
   promotion: promotion.exactOptional(),
+  /** With `promote.to`. */
+  versionPromotion: versionPromotionSchema.exactOptional(),
   /** With `promote` or `reports.status`: the recent commits, which a new leader goes on with. */
   promotionLog: promotionLogSchema.exactOptional(),
   /** With `promote` or `reports.status`: the last commits that were rolled back. None is promoted. */

@@ -18,7 +18,7 @@ function formatParsed(parsed: Parsed<Command>): string {
 
 const DEFAULTS = "config=agent.config.yaml output=text";
 const COMMANDS =
-  "status, plan, sync, fetch, wait, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, restore, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
+  "status, plan, sync, fetch, wait, promote, history, validate, explain, rollback, suspend, resume, hotfix, restart, retry, restore, drift, blame, graph, consumers, fleet, switch, adopt, release, disown, init, check, install, run, login, logout, completion, demo, cluster, version";
 
 describe("a valid command line", () => {
   test.each([
@@ -277,6 +277,8 @@ Every day:
   sync [options] [target]      sync once and wait until every object is ready or cannot progress
   fetch [stack]                make the agent at --server fetch now, without approving anything
   wait [options] [stack]       wait until a commit or a descendant of it is rolled out
+  promote [options] [stack]    open a pull request that copies a stack's healthy versions to the
+                               next environment
   history [options] [stack]    list the rollouts of each stack, and its last good commit
   validate [options] [path]    check the configuration and the manifests; needs no cluster
   explain [name...]            show what a configuration key, an annotation or a code means, and

@@ -15,7 +15,7 @@ export function hashesIn(value: Json | undefined): readonly string[] {
   return scalarStringsOf(value).flatMap((text) => text.match(HASH) ?? []);
 }
 
-function maskHashes(text: string): string {
+export function maskHashes(text: string): string {
   return text.replaceAll(HASH, (hash) => "#".repeat(hash.length));
 }
 

@@ -139,7 +139,7 @@ export function imageChangeOf(field: RenderedField): Record<"from" | "to", Image
     : undefined;
 }
 
-function parseImage(text: string): Image {
+export function parseImage(text: string): Image {
   const [nameAndTag = "", digest = ""] = text.split("@");
   const colon = nameAndTag.lastIndexOf(":");
   // A colon before the last slash belongs to the registry's port.

@@ -16,7 +16,7 @@ function openPromotingStack({
   const promotedCommits: string[] = [];
   const promotion = {
     contains: async () => false,
-    listNewCommits: async () => new Set<string>(),
+    previewMerge: async () => ({ commits: new Set<string>() }),
     fastForward: async (_branch: string, commit: string, mayPush: () => boolean) =>
       mayPush() && promotedCommits.push(commit) > 0,
     close: async () => undefined,

@@ -140,6 +140,34 @@ test("the commit status follows a hold in a listed cluster and a stall, and is g
   ]);
 });
 
+test("a conflict turns the pull request red, stops later offers, and is notified once", async () => {
+  const { west, run, deploy, status } = await runProposed();
+  const git = { ...west.hooks.promotion };
+  west.hooks.promotion.previewMerge = async () => ({ commits: new Set(), conflict: "web.yaml" });
+  await west.step(31_000);
+  await run();
+  expect(await status()).toMatch(/^failure: .*conflicts with a change of web\.yaml/);
+  const sentCount = west.notifications.length;
+  await west.bounce();
+  const later = await deploy(release("web", "1.2.0"));
+  expect(west.forge.pulls[1]?.body).not.toContain(later);
+  const events = west.notifications.map(({ event }) => event);
+  expect(events.filter((each) => each === "promotion-failed")).toHaveLength(1);
+  expect(events.slice(sentCount)).not.toContain("promotion-proposed");
+  Object.assign(west.hooks.promotion, git);
+  await west.step(61_000);
+  await run();
+  expect(west.forge.pulls[1]?.body).toContain(later);
+});
+
+test("the pull request lists its commits, and the files that staging does not read", async () => {
+  const { west, deploy } = await runProposed();
+  const commit = await deploy({ "overlays/production/web.yaml": "replicas: 3" });
+  const [, untested, commits] = west.forge.pulls[1].body.split(/\*\*(?:Not tested|Commits)\*\*/);
+  expect(untested.trim()).toBe("- `overlays/production/web.yaml`");
+  expect(commits).toContain(commit.slice(0, 7));
+});
+
 test("neither a restart nor a short pause posts a status or proposes again", async () => {
   const { west, run } = await runProposed();
   const before = [...west.forge.statuses, ...west.forge.writes];

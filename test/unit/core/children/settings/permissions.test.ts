@@ -12,10 +12,15 @@ const ALLOWS_APP_REPOSITORIES = {
 // A declaration is the document in a parent stack's repository that defines a child stack.
 // `childOf` takes the parent's settings and the declaration's `spec`.
 describe("a declaration cannot set", () => {
+  test("a branch to promote commits to", () => {
+    expect(childOf({}, { promote: { branch: "live" } }).errors).toEqual([
+      expect.stringContaining("promote.branch"),
+    ]);
+  });
+
   test.each([
     "name",
     "renamedFrom",
-    "promote",
     "reports",
     "previews",
     "notifications",

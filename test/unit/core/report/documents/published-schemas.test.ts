@@ -8,6 +8,7 @@ import { differencesSchema } from "../../../../../src/core/report/documents/diff
 import { disownDocumentSchema } from "../../../../../src/core/report/documents/disown-document.ts";
 import { driftReportSchema } from "../../../../../src/core/report/documents/drift-report.ts";
 import { historyDocumentSchema } from "../../../../../src/core/report/documents/history-document.ts";
+import { promotionDocumentSchema } from "../../../../../src/core/report/documents/promotion-document.ts";
 import { releaseDocumentSchema } from "../../../../../src/core/report/documents/release-document.ts";
 import { rollbackDocumentSchema } from "../../../../../src/core/report/documents/rollback-document.ts";
 import { statusDocumentSchema } from "../../../../../src/core/state/status/status-document.ts";
@@ -32,6 +33,7 @@ test.each([
   ["rollback-document", rollbackDocumentSchema, "What lockstep rollback --output json prints"],
   ["consumers", consumersSchema, "What lockstep consumers --output json prints"],
   ["disown-document", disownDocumentSchema, "What lockstep disown --output json prints"],
+  ["promotion-document", promotionDocumentSchema, "What lockstep promote --output json prints"],
   ["adoption-document", adoptionDocumentSchema, "What lockstep adopt --output json prints"],
   ["blame", blameSchema, "What lockstep blame --output json prints"],
 ])("%s.schema.json matches the schema in the code", async (name, schema, title) => {
