@@ -92,7 +92,8 @@ export class Notifier {
       this.#stateChanges.restore({ ...this.#stateChanges.notified, outage });
     }
     this.#notificationCount = Math.max(this.#notificationCount, stored?.count ?? 0);
-    this.#outbox.replace(stored?.outbox ?? []);
+    // A command that only reads must not send what the leader is about to.
+    if (this.#deps.setup.term !== undefined) this.#outbox.replace(stored?.outbox ?? []);
   }
 
   /** Reports a pass of the leader. @param pass `undefined` if no revision is active. */

@@ -64,7 +64,7 @@ export async function promoteVersions(invocation: InvocationOf<"promote">): Prom
 }
 
 function refuse(reason: string): Result {
-  return { outcome: "refused", reason, changes: [], files: [] };
+  return { outcome: "refused", reason, changes: [], absent: [], files: [] };
 }
 
 async function promote(
@@ -86,7 +86,7 @@ async function promote(
     return refuse(children[0] ? explainParent(children[0]) : plan.reason);
   }
   const files = describeFileEdits(plan.originals, plan.files);
-  const found = { changes: [...plan.changes], files, base: branch };
+  const found = { changes: [...plan.changes], absent: [...plan.absent], files, base: branch };
   if (files.length === 0) return { outcome: "current", ...found };
   if (command.isDryRun) return { outcome: "planned", ...found };
   const { commit } = changeOf(record);
@@ -149,7 +149,7 @@ async function openPullRequest(
 }
 
 function listLines(document: PromotionDocument): readonly Line[] {
-  const { base, changes, files, name, outcome, reason, to, url } = document;
+  const { absent, base, changes, files, name, outcome, reason, to, url } = document;
   const headline = {
     refused: `not promoted to ${to}: ${reason}`,
     current: `${to} has its versions already`,
@@ -159,6 +159,7 @@ function listLines(document: PromotionDocument): readonly Line[] {
   return [
     [{ text: name, tone: "strong" }, `: ${headline}`],
     ...changes.map((each) => findingLine("version", each, "good")),
+    ...absent.map((each) => findingLine("skipped", `${each}, which ${to} does not use`, "faint")),
     ...(outcome === "planned" ? files.flatMap(({ diff }) => diffLines(diff)) : []),
   ];
 }

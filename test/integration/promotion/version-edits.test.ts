@@ -55,7 +55,8 @@ function document(name: string, helm: object): string {
 
 function versionOf(text: string) {
   const [tag, digest = ""] = text.split("@");
-  return [{ kind: "image", name: "shop/web", tag, digest }];
+  const field = { container: "c0", object: { id: { name: "web" } } };
+  return [{ kind: "image", name: "shop/web", isOnHub: true, tag, digest, field }];
 }
 
 /**
@@ -105,6 +106,42 @@ test.each([
       "-image: mirror.example/shop/web:1.0.0",
       "+image: mirror.example/shop/web:1.1.0",
     ],
+  ],
+  [
+    "a mirror may have another path, but another publisher's image is not meant",
+    {
+      "envs/live/a.yaml": pod("mirror.example/hub/shop/web:1.0.0"),
+      "envs/live/b.yaml": pod("vendor/web:0.3.0").replace("name: web", "name: b"),
+    },
+    {},
+    [
+      "envs/live/a.yaml",
+      "-image: mirror.example/hub/shop/web:1.0.0",
+      "+image: mirror.example/hub/shop/web:1.1.0",
+    ],
+  ],
+  [
+    "a further workload follows, unless it has a version of its own",
+    {
+      "envs/live/a.yaml": pod("shop/web:1.0.0"),
+      "envs/live/b.yaml": pod("shop/web:1.0.0").replace("name: web", "name: worker"),
+      "envs/live/c.yaml": pod("shop/web:0.3.0").replace("name: web", "name: legacy"),
+    },
+    {},
+    ["a", "b"].flatMap((name) => [
+      `envs/live/${name}.yaml`,
+      "-image: shop/web:1.0.0",
+      "+image: shop/web:1.1.0",
+    ]),
+  ],
+  [
+    "a refusal names the file that another overlay reads too",
+    {
+      ...overlay("images: [{ name: shop/web, newTag: 0.9.0 }]"),
+      "envs/standby/kustomization.yaml": "resources: [../live]\n",
+    },
+    {},
+    expect.stringContaining("envs/live/kustomization.yaml is also read by another"),
   ],
   [
     "an entry of images loses its old digest",

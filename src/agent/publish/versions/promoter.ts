@@ -192,6 +192,7 @@ export class VersionPromoter {
     const facts = { to: this.#request.to, commit: changeOf(record).commit, changes };
     const { body, message, title } = describeVersionRequest({
       ...facts,
+      absent: plan.absent,
       cluster,
       stack: config.name,
       afterMs: this.#afterMs,

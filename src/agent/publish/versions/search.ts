@@ -11,6 +11,8 @@ import {
   describeChanges,
   describeMove,
   findWanted,
+  listAbsent,
+  listKept,
   listMoves,
   type Origin,
   type VersionMove,
@@ -47,9 +49,20 @@ export type SearchResult =
       readonly kind: "edits";
       readonly files: ReadonlyMap<string, string>;
       readonly changes: readonly string[];
+      /** The origin's images and charts that the target does not use. */
+      readonly absent: readonly string[];
       /** The paths that the result depends on. */
       readonly footprint: Footprint;
     };
+
+interface Step extends AdditionContext {
+  readonly origin: Origin;
+}
+
+interface ReadFile extends FileText {
+  /** Why it must not be edited. */
+  readonly obstacle: string | undefined;
+}
 
 /**
  * Finds the file edits that give the target all of the origin's versions, or none. It tries one edit after another,
@@ -68,13 +81,16 @@ export class VersionSearch {
   }
 
   async run(): Promise<SearchResult> {
-    const { origin } = this.#request;
     const first = await this.#render(this.#files);
     if ("fault" in first) {
       return first.cause === "missing"
         ? { kind: "unrelated", reason: first.fault }
         : { kind: "refused", reason: `it cannot be rendered: ${first.fault}` };
     }
+    const origin = {
+      ...this.#request.origin,
+      kept: listKept(first.versions, this.#request.origin),
+    };
     if (!first.versions.some((each) => findWanted(each, { ...origin, newest: [] }))) {
       return { kind: "unrelated", reason: explainUnrelated(first) };
     }
@@ -83,21 +99,20 @@ export class VersionSearch {
     for (;;) {
       const [move] = listMoves(target.versions, origin);
       if (move === undefined) break;
-      const editable = await this.#readEditable(target, sharedFiles);
-      const next = await this.#advance(move, { editable, sharedFiles, target });
-      if (next === undefined) return { kind: "refused", reason: this.#explainFailure(move) };
+      const read = await this.#readFiles(target, sharedFiles);
+      const editable = read.filter(({ obstacle }) => obstacle === undefined);
+      const next = await this.#advance(move, { editable, origin, sharedFiles, target });
+      if (next === undefined) return { kind: "refused", reason: this.#explainFailure(move, read) };
       target = next;
     }
     const changes = describeChanges(first.versions, target.versions);
     const footprint = [...footprintOf(first), ...footprintOf(target)];
-    return { kind: "edits", files: this.#files, changes, footprint };
+    const absent = listAbsent(target.versions, origin);
+    return { kind: "edits", files: this.#files, changes, absent, footprint };
   }
 
   /** An existing mention is replaced first, so that no entry ends up overridden by another. */
-  async #advance(
-    move: VersionMove,
-    context: AdditionContext,
-  ): Promise<PromotionTarget | undefined> {
+  async #advance(move: VersionMove, context: Step): Promise<PromotionTarget | undefined> {
     const { editable, target } = context;
     const names = [move.from.name, target.config.parent?.tool?.id.name ?? target.config.name];
     this.#fault = "";
@@ -111,9 +126,9 @@ export class VersionSearch {
   async #tryEach(
     edits: readonly FileText[],
     move: VersionMove,
-    { editable, target }: AdditionContext,
+    { editable, origin, target }: Step,
   ): Promise<PromotionTarget | undefined> {
-    const { origin, setup } = this.#request;
+    const { setup } = this.#request;
     const allowed = edits.filter(({ path }) => editable.some((each) => each.path === path));
     for (const { path, text } of uniqueBy(allowed, (each) => each.text).slice(0, TRIALS_MAX)) {
       if (setup.ports.clock.now() > this.#deadlineMs) {
@@ -157,36 +172,46 @@ export class VersionSearch {
     return SharedFiles.read(entries, source, others);
   }
 
-  /** The files that the target or its ancestors read, and no other stack or build. */
-  async #readEditable(
+  /** The files that the target or its ancestors read. */
+  async #readFiles(
     target: PromotionTarget,
     sharedFiles: SharedFiles,
-  ): Promise<readonly FileText[]> {
+  ): Promise<readonly ReadFile[]> {
     const { entries, source } = this.#request;
     const { helm, source: own } = target.config;
     const read = entriesInFootprint(footprintOf(target), entries);
     const paths = read.map(({ path }) => path);
     const folder = normalizeFolder(own.path);
-    const texts = read
-      .filter(({ kind, path }) => {
-        // Each environment may have a values file in the folder of a chart that all of them share.
-        const isValuesFile = helm.valuesFiles.some((each) => namesPath(folder, each, path));
-        const isShared = sharedFiles.isFileShared(path, `${folder}/Chart.yaml`);
-        const isOwn = isValuesFile ? !isShared : !sharedFiles.isSharedTransitively(path, paths);
-        return kind === "file" && isOwn;
-      })
+    const files = read
+      .filter(({ kind }) => kind === "file")
       .map(async ({ oid, path }) => {
         const text = this.#files.get(path) ?? (await readEditable(source, oid));
-        return text === undefined || CIPHERTEXT.test(text) ? [] : { path, text };
+        // Each environment may have a values file in the folder of a chart that all of them share.
+        const isShared = helm.valuesFiles.some((each) => namesPath(folder, each, path))
+          ? sharedFiles.isFileShared(path, `${folder}/Chart.yaml`)
+          : sharedFiles.isSharedTransitively(path, paths);
+        return { path, text: text ?? "", obstacle: findObstacle(text, isShared) };
       });
-    return (await Promise.all(texts)).flat();
+    return Promise.all(files);
   }
 
-  #explainFailure(move: VersionMove): string {
-    return this.#fault === ""
-      ? `no edit of the files that only it reads makes this change and no other: ${describeMove(move)}`
-      : `it cannot be rendered with the ${describeMove(move)}: ${this.#fault}`;
+  #explainFailure(move: VersionMove, read: readonly ReadFile[]): string {
+    const change = describeMove(move);
+    if (this.#fault !== "") return `it cannot be rendered with the ${change}: ${this.#fault}`;
+    const { field, tag } = move.from;
+    const blocked = read.filter(({ obstacle }) => obstacle !== undefined);
+    const file =
+      blocked.find(({ text }) => tag !== "" && text.includes(tag)) ??
+      blocked.find(({ path }) => path === field?.object.location.file);
+    const cause = file ? `; ${file.path} ${file.obstacle}` : "";
+    return `no edit of the files that only it reads makes this change and no other: ${change}${cause}`;
   }
+}
+
+function findObstacle(text: string | undefined, isShared: boolean): string | undefined {
+  if (text === undefined) return "is not UTF-8 text of at most 4 MiB";
+  if (CIPHERTEXT.test(text)) return "is encrypted";
+  return isShared ? "is also read by another stack or kustomization" : undefined;
 }
 
 function footprintOf(target: PromotionTarget): Footprint {

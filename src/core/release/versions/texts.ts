@@ -11,6 +11,8 @@ export interface VersionOffer {
   readonly afterMs: number;
   /** What changes in the target. */
   readonly changes: readonly string[];
+  /** The stack's images and charts that the target does not use. */
+  readonly absent: readonly string[];
   /** Whether the agent keeps the pull request up to date. */
   readonly isFollowed: boolean;
 }
@@ -18,13 +20,18 @@ export interface VersionOffer {
 export function describeVersionRequest(
   offer: VersionOffer,
 ): Record<"title" | "body" | "message", string> {
-  const { afterMs, changes, cluster, commit, isFollowed, stack, to } = offer;
+  const { absent, afterMs, changes, cluster, commit, isFollowed, stack, to } = offer;
   const [only = "", second] = changes;
   const title = `Promote ${stack} to ${to}${second === undefined && only.length < 80 ? `: ${only.replace(/^\w+ (\S+):/, "$1")}` : ""}`;
   const healthyText = afterMs === 0 ? "" : `, and has been healthy for ${durationText(afterMs)}`;
   const body = [
     `This changes these versions in ${markdownCode(to)}, and nothing else:`,
     changes.map((each) => `- ${markdownCode(each)}`).join("\n"),
+    ...(absent.length === 0
+      ? []
+      : [
+          `Not promoted, because the target does not use them: ${absent.map(markdownCode).join(", ")}.`,
+        ]),
     `Stack ${markdownCode(stack)} in cluster ${markdownCode(cluster)} has rolled them out with commit ${commit}${healthyText}. It has not run them with the target's own settings.`,
     isFollowed
       ? "Merge this in any way, or close it to skip these versions. While it is open, Lockstep follows newer versions that pass the same check, and closes it if these fail or are taken back."

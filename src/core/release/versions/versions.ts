@@ -16,6 +16,8 @@ export interface PinnedVersion extends Pin {
   readonly kind: "image" | "chart";
   /** An image's name is without its registry, because each environment may have its own. */
   readonly name: string;
+  /** On Docker Hub, another path is another publisher's image. */
+  readonly isOnHub?: boolean;
   /** For an image: its field, and the name of its container. */
   readonly field?: {
     readonly object: ParsedManifest;
@@ -49,13 +51,15 @@ function findImages(
     }
     const { name, ...pin } = parseImage(member);
     const field = { object, steps: [...steps, step], container: textAt(value, "name") ?? "" };
-    return { kind: "image", name: withoutRegistry(name), ...pin, field };
+    return { kind: "image", ...splitRegistry(name), ...pin, field };
   });
 }
 
 /** @see https://github.com/distribution/reference/blob/main/normalize.go */
-function withoutRegistry(name: string): string {
-  return name.replace(/^(?:[^/]*[.:][^/]*|localhost)\//, "").replace(/^library\//, "");
+function splitRegistry(text: string): Pick<PinnedVersion, "name" | "isOnHub"> {
+  const [prefix = ""] = /^(?:[^/]*[.:][^/]*|localhost)\//.exec(text) ?? [];
+  const name = text.slice(prefix.length).replace(/^library\//, "");
+  return { name, isOnHub: ["", "docker.io/", "index.docker.io/"].includes(prefix) };
 }
 
 /**
@@ -91,6 +95,8 @@ export interface Origin {
   readonly proved: readonly PinnedVersion[];
   /** Those of its newest commit. */
   readonly newest: readonly PinnedVersion[];
+  /** See `listKept`. */
+  readonly kept?: readonly PinnedVersion[];
 }
 
 /**
@@ -98,29 +104,86 @@ export interface Origin {
  * that cannot be told apart, or names none, as with `latest`. So does one that is as new as the origin's newest commit,
  * which happens if both share a base.
  */
-export function findWanted(version: PinnedVersion, { newest, proved }: Origin): Pin | undefined {
+export function findWanted(
+  version: PinnedVersion,
+  { kept = [], newest, proved }: Origin,
+): Pin | undefined {
   const [wanted, next] = [findCounterpart(version, proved), findCounterpart(version, newest)];
   if (wanted === undefined || (wanted.digest === "" && ["", "latest"].includes(wanted.tag))) {
     return undefined;
   }
   const isAhead = next && pinText(next) !== pinText(wanted) && pinText(next) === pinText(version);
-  return isAhead ? undefined : wanted;
+  return isAhead || kept.some((each) => isSameVersion(each, version)) ? undefined : wanted;
+}
+
+/**
+ * The versions at which the target runs an image only in further workloads, beside the one that is like the origin's.
+ * Someone has chosen them, so they stay.
+ */
+export function listKept(
+  target: readonly PinnedVersion[],
+  { proved }: Origin,
+): readonly PinnedVersion[] {
+  function likenessOf(version: PinnedVersion): number {
+    const uses = target.filter((each) => isSameVersion(each, version));
+    return Math.max(
+      ...uses.map((each) => listSimilar(each, proved).findLastIndex(({ length }) => length > 0)),
+    );
+  }
+  const ranked = target.map((version) => ({ version, likeness: likenessOf(version) }));
+  return ranked.flatMap(({ likeness, version }) =>
+    ranked.some((it) => it.version.name === version.name && it.likeness > likeness) ? version : [],
+  );
+}
+
+/** The origin's versions of which the target has no counterpart. */
+export function listAbsent(
+  target: readonly PinnedVersion[],
+  { proved }: Origin,
+): readonly string[] {
+  const used = new Set(target.flatMap((each) => listSimilar(each, proved)[0] ?? []));
+  return [
+    ...new Set(proved.flatMap((each) => (used.has(each) ? [] : `${each.kind} ${each.name}`))),
+  ];
+}
+
+function isSameVersion(a: PinnedVersion, b: PinnedVersion): boolean {
+  return a.kind === b.kind && a.name === b.name && pinText(a) === pinText(b);
+}
+
+/** The uses of the same image or chart; those of them in a container of the same name; and those also in such an object. */
+function listSimilar(
+  version: PinnedVersion,
+  others: readonly PinnedVersion[],
+): readonly (readonly PinnedVersion[])[] {
+  const { field, kind, name } = version;
+  const sameName = others.filter((each) => each.kind === kind && each.name === name);
+  const same = sameName.length > 0 ? sameName : others.filter((each) => isCopyOf(version, each));
+  const sameContainer = same.filter((each) => each.field?.container === field?.container);
+  const sameObject = sameContainer.filter(
+    (it) => it.field?.object.id.name === field?.object.id.name,
+  );
+  return [same, sameContainer, sameObject];
+}
+
+/** A mirror, or each environment's own project, changes an image's path up to its last part. */
+function isCopyOf(a: PinnedVersion, b: PinnedVersion): boolean {
+  return (
+    a.field !== undefined &&
+    a.field.container === b.field?.container &&
+    a.name.split("/").at(-1) === b.name.split("/").at(-1) &&
+    !(a.isOnHub === true && b.isOnHub === true)
+  );
 }
 
 function findCounterpart(
   version: PinnedVersion,
   others: readonly PinnedVersion[],
 ): Pin | undefined {
-  const { field, kind, name } = version;
-  const sameName = others.filter((each) => each.kind === kind && each.name === name);
-  const sameContainer = sameName.filter((each) => each.field?.container === field?.container);
-  const sameObject = sameContainer.filter(
-    (it) => it.field?.object.id.name === field?.object.id.name,
-  );
   const [found] =
-    [sameName, sameContainer, sameObject].find((it) => new Set(it.map(pinText)).size === 1) ?? [];
+    listSimilar(version, others).find((it) => new Set(it.map(pinText)).size === 1) ?? [];
   // The agent adds a digest to a chart that it verifies.
-  const dropsDigest = kind === "chart" && version.digest === "";
+  const dropsDigest = version.kind === "chart" && version.digest === "";
   return found && { tag: found.tag, digest: dropsDigest ? "" : found.digest };
 }
 

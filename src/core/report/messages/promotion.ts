@@ -34,7 +34,7 @@ export function explainVersionPromotion(status: VersionPromotionStatus): string 
   const stateText = {
     waiting: `nothing is proposed for ${to}`,
     proposed: `its versions are proposed for ${to} in ${offer?.url}`,
-    promoted: `its versions were promoted to ${to}`,
+    promoted: `nothing is left to promote to ${to}`,
     declined: `its versions were declined for ${to}`,
     skipped: `nothing is promoted to ${to}: ${reason}`,
     failed: `its versions cannot be promoted to ${to}: ${reason}`,

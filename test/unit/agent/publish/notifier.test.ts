@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { Outbox } from "../../../../src/agent/publish/outbox.ts";
+import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -279,6 +280,20 @@ test("a child's notification that still waits to be batched is sent once when th
   await agent.clock.advance(1_500);
   await agent.restart();
   expect(await agent.sentWithin(20_000)).toMatchObject([{ event: "drift" }]);
+});
+
+test("a stack that is opened without a term leaves the stored notifications to the leader", async () => {
+  const agent = await runAgent();
+  agent.edit("a/a", "edited");
+  await agent.clock.advance(1_500);
+  const reader = new Reconciler({ ...agent.stackOf("a").setup, term: undefined }, agent.registry);
+  await reader.restore();
+  await reader.readers.notifier.settle();
+  const summaries = (await agent.sentWithin(20_000)).map(({ event, details }) => [
+    event,
+    details.length,
+  ]);
+  expect(summaries).toEqual([["drift", 1]]);
 });
 
 // The last column is the notification's `unchanged` field.

@@ -117,6 +117,12 @@ test("a target that cannot be rendered is notified once, and gets its pull reque
   expect(agent.pullsOf("web")).toEqual(["open 1.1.0"]);
 });
 
+test("the pull request names the images that the target does not use", async () => {
+  const agent = await start({ "apps/web/staging/b.yaml": workload("debug", "1.0.0") });
+  await agent.deploy(release("web", "1.1.0"));
+  expect(agent.pulls()[0].body).toContain("does not use them: `image example/debug`.");
+});
+
 test("an application without a target is skipped in silence, and one without versions needs none", async () => {
   const agent = await start({
     ...release("beta", "1.0.0"),
