@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { readStatusWithLiveness } from "../../agent/operations/status.ts";
 import { PullRequestWriter } from "../../agent/publish/pull-request-writer.ts";
 import { readOrigin } from "../../agent/publish/versions/origin.ts";
@@ -9,7 +10,7 @@ import {
   versionBranchOf,
 } from "../../agent/publish/versions/plan.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
-import type { StackConfig } from "../../core/config/agent-config.ts";
+import type { StackSetup } from "../../agent/runtime/setup.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { invariant } from "../../core/model/base/invariant.ts";
 import { timeText } from "../../core/model/base/time.ts";
@@ -20,6 +21,8 @@ import type { PromotionDocument } from "../../core/report/documents/promotion-do
 import { describeFileEdits } from "../../core/report/entries/adoption.ts";
 import { changeOf } from "../../core/state/status/named-commit.ts";
 import type { RolloutRecord } from "../../core/state/status/rollout-record.ts";
+import type { StackStatus } from "../../core/state/status/status-document.ts";
+import type { VersionPromotionStatus } from "../../core/state/status/version-promotion.ts";
 import type { InvocationOf } from "../invocation/invocation.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { diffLines } from "../status/file-diff.ts";
@@ -64,7 +67,7 @@ export async function promoteVersions(invocation: InvocationOf<"promote">): Prom
 }
 
 function refuse(reason: string): Result {
-  return { outcome: "refused", reason, changes: [], absent: [], files: [] };
+  return { outcome: "refused", reason, changes: [], omitted: [], files: [] };
 }
 
 async function promote(
@@ -72,37 +75,55 @@ async function promote(
   request: VersionRequest,
   { command }: InvocationOf<"promote">,
 ): Promise<Result> {
-  const { clusterName: cluster, config, stacks } = stack.setup;
+  const { clusterName: cluster, config } = stack.setup;
   const afterMs = command.afterMs ?? config.versionPromotion?.afterMs ?? withinMsOf([config]);
-  const record = await findProved(stack, afterMs);
+  const status = await readStatusWithLiveness(stack);
+  if (status === undefined) return refuse("the stack has not rolled anything out");
+  const record = findProved(stack, status, afterMs);
   if (typeof record === "string") return refuse(record);
   await stack.restore();
   await stack.source.activate();
   const origin = await readOrigin(stack, record);
   const branch = await findTargetBranch(request);
   const plan = await planVersions({ ...request, branch, origin });
-  if (plan.kind !== "edits") {
-    const children = plan.kind === "unrelated" ? stacks.current.childrenOf(config.name) : [];
-    return refuse(children[0] ? explainParent(children[0]) : plan.reason);
-  }
+  if (plan.kind !== "edits") return refuse(explainRefusal(plan, stack.setup));
   const files = describeFileEdits(plan.originals, plan.files);
-  const found = { changes: [...plan.changes], absent: [...plan.absent], files, base: branch };
+  const found = { changes: [...plan.changes], omitted: [...plan.omitted], files, base: branch };
   if (files.length === 0) return { outcome: "current", ...found };
   if (command.isDryRun) return { outcome: "planned", ...found };
   const { commit } = changeOf(record);
-  const offer = { ...found, cluster, stack: config.name, to: request.to, commit, afterMs };
-  const url = await openPullRequest(request, plan, { ...offer, isFollowed: false });
+  const { ended = [], offer: open } = findAgentsPromotion(status, request.to);
+  const offer = { ...found, cluster, stack: config.name, to: request.to, commit, afterMs, ended };
+  const url =
+    open && dequal(open.changes, found.changes)
+      ? open.url
+      : await openPullRequest(request, plan, { ...offer, isFollowed: false });
   return { outcome: "proposed", ...found, url };
 }
 
-function explainParent({ name }: StackConfig): string {
-  return `a parent promotes only its own objects; name one of its children, such as ${name}`;
+function findAgentsPromotion(
+  { versionPromotion }: StackStatus,
+  to: string,
+): Partial<VersionPromotionStatus> {
+  return versionPromotion?.to === to ? versionPromotion : {};
+}
+
+function explainRefusal(
+  { kind, reason }: Exclude<VersionPlan, Edits>,
+  { config, stacks }: StackSetup,
+): string {
+  const [child] = kind === "unrelated" ? stacks.current.childrenOf(config.name) : [];
+  return child
+    ? `a parent promotes only its own objects; name one of its children, such as ${child.name}`
+    : reason;
 }
 
 /** The rollout that the stack runs, or why that is not proved. */
-async function findProved(stack: Reconciler, afterMs: number): Promise<RolloutRecord | string> {
-  const status = await readStatusWithLiveness(stack);
-  if (status === undefined) return "the stack has not rolled anything out";
+function findProved(
+  stack: Reconciler,
+  status: StackStatus,
+  afterMs: number,
+): RolloutRecord | string {
   const { watch } = status;
   // Nobody would have seen a crash since the last agent stopped.
   const isUnwatched = watch?.state === "unwatched";
@@ -149,7 +170,7 @@ async function openPullRequest(
 }
 
 function listLines(document: PromotionDocument): readonly Line[] {
-  const { absent, base, changes, files, name, outcome, reason, to, url } = document;
+  const { omitted, base, changes, files, name, outcome, reason, to, url } = document;
   const headline = {
     refused: `not promoted to ${to}: ${reason}`,
     current: `${to} has its versions already`,
@@ -159,7 +180,7 @@ function listLines(document: PromotionDocument): readonly Line[] {
   return [
     [{ text: name, tone: "strong" }, `: ${headline}`],
     ...changes.map((each) => findingLine("version", each, "good")),
-    ...absent.map((each) => findingLine("skipped", `${each}, which ${to} does not use`, "faint")),
+    ...omitted.map((each) => findingLine("skipped", each, "faint")),
     ...(outcome === "planned" ? files.flatMap(({ diff }) => diffLines(diff)) : []),
   ];
 }

@@ -192,6 +192,7 @@ describeReal("A month of releases through Gitea, with the generated roles", () =
     const fix = await agent.untilOpen(/^Promote plain.*1\.2\.0/);
     const { stdout } = await agent.run("promote", plain, "--dry-run");
     expect(stdout).toMatch(/^- +image: shop\/plain:1\.0\.0\n\+ +image: shop\/plain:1\.2\.0$/m);
+    expect((await agent.run("promote", plain)).stdout).toContain(`/pulls/${fix.number}`);
     await agent.merge(fix.number, "merge");
 
     await agent.push(release(agent, "chart", "staging", "never"));

@@ -190,6 +190,27 @@ test.each([
     ["chart/live.yaml", "-tag: 0.9.0 # pinned", "+tag: 1.1.0 # pinned"],
   ],
   [
+    "a values file stands for the stack that has it",
+    {
+      ...CHART,
+      "clusters/prod/live.yaml": document("live", { valuesFiles: ["live.yaml"] }),
+      "chart/live.yaml": "image:\n  tag: 0.9.0\n",
+    },
+    { to: "chart/live.yaml" },
+    ["chart/live.yaml", "-tag: 0.9.0", "+tag: 1.1.0"],
+  ],
+  [
+    "a chart's defaults stay if another stack has the chart",
+    {
+      ...CHART,
+      "clusters/prod/user.yaml": document("user", {}),
+      "clusters/prod/live.yaml": document("live", { valuesFiles: ["values.yaml"] }),
+      "chart/values.yaml": "image: { tag: 0.9.0 }\nsidecar: proxy:2.0.0\n",
+    },
+    { to: "live" },
+    ["clusters/prod/live.yaml", "+values:", "+image:", "+tag: 1.1.0"],
+  ],
+  [
     "a document of another cluster gets a value that it lacked",
     {
       ...CHART,

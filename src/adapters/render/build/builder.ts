@@ -454,10 +454,15 @@ export class RemoteSchemaError extends RenderError {}
 /** Go's messages for ENOSPC and EDQUOT. */
 const DISK_FULL = /no space left on device|dis[ck] quota exceeded/;
 
+/** Go's YAML parser repeats the name, which may be a password that begins with `*`. */
+const UNKNOWN_ANCHOR = /unknown anchor '.*' referenced/;
+
 function buildError(build: Build, message: string, mayShowMessage: boolean): RenderError {
   const name = basename(build.program);
   const shownMessage = mayShowMessage
-    ? message.slice(-MESSAGE_LENGTH_MAX)
+    ? message
+        .replace(UNKNOWN_ANCHOR, "a value begins with *, but names no anchor")
+        .slice(-MESSAGE_LENGTH_MAX)
     : "the message is hidden because it may contain secret values";
   const where = build.locate?.(message) ?? build.where;
   if (REMOTE_SCHEMA.test(message)) {

@@ -4,15 +4,20 @@ import { KUSTOMIZATION_FILE } from "../../../core/manifests/files/selection.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { shortCommit } from "../../../core/model/base/text.ts";
+import { textAt, valueAt } from "../../../core/model/object/json.ts";
+import { workloadFamilyOf } from "../../../core/model/object/kind-family.ts";
 import {
   listCharts,
   listImages,
+  markUntested,
   type Origin,
   type PinnedVersion,
   pinText,
 } from "../../../core/release/versions/versions.ts";
+import { findWriteTime } from "../../../core/rollout/write-times.ts";
 import type { RolloutRecord } from "../../../core/state/status/rollout-record.ts";
 import { readEditable } from "../../adopt/draft-commit.ts";
+import { readLive } from "../../runtime/reads.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import type { RenderSource } from "../../source/render/selection-options.ts";
@@ -44,9 +49,11 @@ export async function readVersions(
 export async function readOrigin(stack: PromotingStack, record: RolloutRecord): Promise<Origin> {
   const { setup, source } = stack;
   const { inputs, privateValues, tipRevision } = source;
-  const proved = await readVersions(await readRevision(stack, record), setup.ports.source);
+  const versions = await readVersions(await readRevision(stack, record), setup.ports.source);
+  const idle = new Set<PinnedVersion>();
+  for (const each of versions) if (await isIdle(each, setup)) idle.add(each);
   return {
-    proved: proved.filter((each) => {
+    proved: markUntested(versions, idle).filter((each) => {
       const text = pinText(each);
       return privateValues.hideVariables(inputs.secrets.mask(setup.mask.apply(text))) === text;
     }),
@@ -54,6 +61,20 @@ export async function readOrigin(stack: PromotingStack, record: RolloutRecord): 
       ? await readVersions({ checkout: tipRevision, inputs: inputs.current }, setup.ports.source)
       : [],
   };
+}
+
+/** Whether an image's object is ready without having run it. A CronJob must have succeeded since it last changed. */
+async function isIdle({ field }: PinnedVersion, { ports }: StackSetup): Promise<boolean> {
+  if (field === undefined) return false;
+  const { object, steps } = field;
+  const { body } = object;
+  if (workloadFamilyOf(body) !== "CronJob") {
+    return valueAt(body, "spec", "replicas") === 0 || valueAt(body, "spec", "suspend") === true;
+  }
+  const live = await readLive(ports.cluster, object);
+  const succeededAtMs = Date.parse(textAt(live, "status", "lastSuccessfulTime") ?? "");
+  const hasImage = live !== undefined && textAt(live, ...steps) === textAt(body, ...steps);
+  return !(hasImage && succeededAtMs >= (findWriteTime(live, "spec") ?? 0));
 }
 
 async function readRevision({ source }: PromotingStack, record: RolloutRecord): Promise<Revision> {

@@ -6,15 +6,13 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../../core/manifests/files/source-tree.ts";
-import {
-  configureOtherTarget,
-  findTargetStack,
-  listInRepository,
-} from "../../../core/release/versions/targets.ts";
+import { valuesFolderOf } from "../../../core/manifests/render/published-chart.ts";
+import { configureOtherTarget, listInRepository } from "../../../core/release/versions/targets.ts";
 import type { Origin } from "../../../core/release/versions/versions.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 import { readEditable } from "../../adopt/draft-commit.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
+import { namesPath } from "../../source/render/published-chart.ts";
 import { findBaseBranch } from "../base-branch.ts";
 import { type SearchResult, VersionSearch } from "./search.ts";
 import { type KnownFamily, TargetRenderer, type TargetRoute } from "./target.ts";
@@ -49,8 +47,21 @@ export function versionBranchOf({ setup, to }: VersionRequest, isCommand = false
 /** The branch that the promotion's pull request targets. @throws {SourceError} */
 export async function findTargetBranch({ setup, to }: VersionRequest): Promise<string> {
   const stacks = setup.stacks.current;
-  const target = findTargetStack(to, setup.config, stacks) ?? setup.config;
-  return findBaseBranch(setup, stacks.lineageOf(target)[0]);
+  return findBaseBranch(setup, stacks.lineageOf(findTargetStack(to, setup) ?? setup.config)[0]);
+}
+
+/** The stack with this name, or else the first that reads this folder, or the only one that has this values file. */
+function findTargetStack(to: string, { config, stacks }: StackSetup): StackConfig | undefined {
+  const path = normalizeFolder(to);
+  const all = listInRepository(config, stacks.current);
+  const [reader, second] = all.filter(({ helm, source }) =>
+    helm.valuesFiles.some((each) => namesPath(valuesFolderOf(source.path), each, path)),
+  );
+  return (
+    stacks.current.get(to) ??
+    all.find(({ source }) => normalizeFolder(source.path) === path) ??
+    (second === undefined ? reader : undefined)
+  );
 }
 
 /**
@@ -109,7 +120,7 @@ async function findTarget(
 ): Promise<StackConfig | Refusal> {
   const { config } = setup;
   const stacks = setup.stacks.current;
-  const known = findTargetStack(to, config, stacks);
+  const known = findTargetStack(to, setup);
   if (known !== undefined) return checkOwnTarget(known, setup);
   const path = normalizeFolder(to);
   const entry = entries.find((each) => isWithin(each.path, path));

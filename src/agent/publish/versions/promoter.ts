@@ -40,7 +40,9 @@ interface Deps extends PullRequestDeps, PromotingStack {
   readonly notifier: Pick<Notifier, "announce">;
 }
 
-type Outcome = Omit<VersionPromotionStatus, "to" | "waits" | "dueAt">;
+type Outcome = Omit<VersionPromotionStatus, "to" | "waits" | "dueAt" | "ended">;
+
+const ENDED_MAX = 20;
 
 /** The versions of a proved rollout, and the last plan for them. */
 interface Candidate {
@@ -57,6 +59,7 @@ export class VersionPromoter {
   readonly #afterMs: number;
   readonly #pullRequest: BranchPullRequest | undefined;
   #outcome: Outcome = { state: "waiting" };
+  #ended: NonNullable<VersionPromotionStatus["ended"]> = [];
   #proof: Proof | undefined;
   #candidate: Candidate | undefined;
   /** How many attempts in a row have found nothing that they could offer. */
@@ -103,6 +106,7 @@ export class VersionPromoter {
     const versionPromotion = {
       to: this.#request.to,
       ...this.#outcome,
+      ...(this.#ended.length > 0 && { ended: this.#ended }),
       ...(waits !== undefined && { waits }),
       ...(hold === undefined && dueAtMs !== undefined && { dueAt: formatTime(dueAtMs) }),
     };
@@ -110,8 +114,10 @@ export class VersionPromoter {
   }
 
   restore(status: StackStatus | undefined): void {
-    const { to, waits: _, dueAt: __, ...outcome } = status?.versionPromotion ?? {};
-    if (to === this.#request.to) this.#outcome = { state: "waiting", ...outcome };
+    const { to, ended = [], waits: _, dueAt: __, ...outcome } = status?.versionPromotion ?? {};
+    if (to !== this.#request.to) return;
+    this.#outcome = { state: "waiting", ...outcome };
+    this.#ended = ended;
   }
 
   onPass({ status }: { readonly status: StackStatus }): void {
@@ -148,15 +154,15 @@ export class VersionPromoter {
     const { hold, lack, proved } = this.#proof;
     const candidate = proved && (await this.#readCandidate(proved));
     const { offer, settled } = this.#outcome;
-    // An offer outlasts a hold, unless its own versions have lost their proof.
-    if (hold !== undefined && candidate !== undefined && candidate.key === offer?.key) {
-      return undefined;
-    }
     const reason = hold ?? lack;
-    if (candidate === undefined || hold !== undefined) return this.#withdraw(open, reason);
+    if (candidate === undefined) return this.#withdraw(open, reason);
+    // An offer outlasts a hold, unless its own versions have lost their proof.
+    if (hold !== undefined) {
+      return candidate.key === offer?.key ? undefined : this.#withdraw(open, hold);
+    }
     if (candidate.key === settled || candidate.origin.proved.length === 0) {
-      this.#set({ ...this.#outcome, settledRollout: candidate.record.number });
-      return this.#withdraw(open, reason);
+      this.#set({ ...this.#outcome, ...this.#settledRollout });
+      return this.#withdraw(open, reason ?? "the stack has gone back to earlier versions");
     }
     return this.#propose(candidate, open, branch);
   }
@@ -166,7 +172,7 @@ export class VersionPromoter {
     open: PullRequest | undefined,
     branch: string,
   ): Promise<Wish> {
-    const { key, origin, plan: previous, record } = candidate;
+    const { key, origin, plan: previous } = candidate;
     const plan = await planVersions({ ...this.#request, branch, origin }, previous);
     candidate.plan = plan;
     this.#misses = plan.kind === "edits" ? 0 : this.#misses + 1;
@@ -177,7 +183,7 @@ export class VersionPromoter {
       return wish;
     }
     if (plan.files.size === 0) {
-      this.#set({ state: "promoted", settled: key, settledRollout: record.number });
+      this.#set({ state: "promoted", settled: key, ...this.#settledRollout });
       return this.#withdraw(open, this.#proof?.lack);
     }
     const isOffered = open !== undefined && plan === previous && this.#outcome.offer?.key === key;
@@ -192,7 +198,8 @@ export class VersionPromoter {
     const facts = { to: this.#request.to, commit: changeOf(record).commit, changes };
     const { body, message, title } = describeVersionRequest({
       ...facts,
-      absent: plan.absent,
+      omitted: plan.omitted,
+      ended: this.#ended,
       cluster,
       stack: config.name,
       afterMs: this.#afterMs,
@@ -228,6 +235,8 @@ export class VersionPromoter {
     const { offer } = this.#outcome;
     if (offer === undefined || latest?.number !== offer.number) return;
     const isMerged = latest.state === "merged";
+    const ended = offer.changes.map((change) => ({ change, url: offer.url, isMerged }));
+    this.#ended = [...this.#ended, ...ended].slice(-ENDED_MAX);
     this.#set({ state: isMerged ? "promoted" : "declined", settled: offer.key });
     if (!isMerged) return;
     const summary = `promoted its versions to ${this.#request.to}`;
@@ -241,10 +250,20 @@ export class VersionPromoter {
 
   async #readCandidate(record: RolloutRecord): Promise<Candidate> {
     const origin = await readOrigin(this.#deps, record);
-    const key = this.#deps.setup.ports.digest(describeVersions(origin.proved)).slice(-12);
+    const tested = origin.proved.filter(({ isUntested }) => isUntested !== true);
+    const suffix =
+      tested.length < origin.proved.length ? `\n\n${describeVersions(origin.proved)}` : "";
+    const key = this.#deps.setup.ports.digest(describeVersions(tested) + suffix).slice(-12);
     const plan = this.#candidate?.key === key ? this.#candidate.plan : undefined;
     this.#candidate = { record, origin, key, ...(plan && { plan }) };
     return this.#candidate;
+  }
+
+  /** Empty while a CronJob may yet prove another of the candidate's versions. */
+  get #settledRollout(): Pick<Outcome, "settledRollout"> {
+    const { origin, record } = this.#candidate ?? {};
+    const isFinal = record && origin?.proved.every(({ isUntested }) => isUntested !== true);
+    return isFinal ? { settledRollout: record.number } : {};
   }
 
   #fail(reason: string): void {
@@ -268,7 +287,9 @@ export class VersionPromoter {
     const { offer, state } = this.#outcome;
     const [atMs, { everyMs }] = [ports.clock.now(), config.reports];
     if (offer !== undefined) return atMs + Math.min(everyMs, POLL_MS_MAX);
-    if (state !== "failed" && state !== "skipped") return Infinity;
+    if (state !== "failed" && state !== "skipped") {
+      return this.#candidate && !this.#settledRollout.settledRollout ? atMs + everyMs : Infinity;
+    }
     const backoff = { firstMs: Math.min(everyMs, 5_000), maxMs: everyMs };
     return nextAttemptAtMs(backoff, { atMs, count: Math.max(this.#misses, 1) });
   }

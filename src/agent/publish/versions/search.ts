@@ -12,8 +12,10 @@ import {
   describeMove,
   findWanted,
   listAbsent,
+  listCharts,
   listKept,
   listMoves,
+  listUntested,
   type Origin,
   type VersionMove,
 } from "../../../core/release/versions/versions.ts";
@@ -42,15 +44,15 @@ export interface SearchRequest {
 
 export type SearchResult =
   | { readonly kind: "refused"; readonly reason: string }
-  /** The target uses none of the origin's images and charts. */
+  /** The target has no place for the origin's versions, or those that it lacks have not run. */
   | { readonly kind: "unrelated"; readonly reason: string }
   | {
       /** `files` is empty if the target has the versions already. */
       readonly kind: "edits";
       readonly files: ReadonlyMap<string, string>;
       readonly changes: readonly string[];
-      /** The origin's images and charts that the target does not use. */
-      readonly absent: readonly string[];
+      /** The origin's versions that are left out, and why. */
+      readonly omitted: readonly string[];
       /** The paths that the result depends on. */
       readonly footprint: Footprint;
     };
@@ -91,6 +93,10 @@ export class VersionSearch {
       ...this.#request.origin,
       kept: listKept(first.versions, this.#request.origin),
     };
+    const untested = listUntested(first.versions, origin);
+    if (untested.length > 0 && listMoves(first.versions, origin).length === 0) {
+      return { kind: "unrelated", reason: `it lacks only ${untested.join("; ")}` };
+    }
     if (!first.versions.some((each) => findWanted(each, { ...origin, newest: [] }))) {
       return { kind: "unrelated", reason: explainUnrelated(first) };
     }
@@ -102,13 +108,13 @@ export class VersionSearch {
       const read = await this.#readFiles(target, sharedFiles);
       const editable = read.filter(({ obstacle }) => obstacle === undefined);
       const next = await this.#advance(move, { editable, origin, sharedFiles, target });
-      if (next === undefined) return { kind: "refused", reason: this.#explainFailure(move, read) };
+      if (next === undefined) return this.#explainFailure(move, target, read);
       target = next;
     }
     const changes = describeChanges(first.versions, target.versions);
     const footprint = [...footprintOf(first), ...footprintOf(target)];
-    const absent = listAbsent(target.versions, origin);
-    return { kind: "edits", files: this.#files, changes, absent, footprint };
+    const omitted = [...untested, ...listAbsent(target.versions, origin)];
+    return { kind: "edits", files: this.#files, changes, omitted, footprint };
   }
 
   /** An existing mention is replaced first, so that no entry ends up overridden by another. */
@@ -118,7 +124,11 @@ export class VersionSearch {
     this.#fault = "";
     return (
       (await this.#tryEach(listReplacements(move, editable, names, "parts"), move, context)) ??
-      (await this.#tryEach(await listAdditions(move, context), move, context)) ??
+      (await this.#tryEach(
+        followsRange(target) ? [] : await listAdditions(move, context),
+        move,
+        context,
+      )) ??
       this.#tryEach(listReplacements(move, editable, names, "joined"), move, context)
     );
   }
@@ -187,25 +197,49 @@ export class VersionSearch {
       .map(async ({ oid, path }) => {
         const text = this.#files.get(path) ?? (await readEditable(source, oid));
         // Each environment may have a values file in the folder of a chart that all of them share.
-        const isShared = helm.valuesFiles.some((each) => namesPath(folder, each, path))
-          ? sharedFiles.isFileShared(path, `${folder}/Chart.yaml`)
-          : sharedFiles.isSharedTransitively(path, paths);
+        const isValuesFile = helm.valuesFiles.some((each) => namesPath(folder, each, path));
+        const isDefaults = helm.chart === undefined && path === `${folder}/values.yaml`;
+        const isShared =
+          isValuesFile && !isDefaults
+            ? sharedFiles.isFileShared(path, `${folder}/Chart.yaml`)
+            : sharedFiles.isSharedTransitively(path, paths);
         return { path, text: text ?? "", obstacle: findObstacle(text, isShared) };
       });
     return Promise.all(files);
   }
 
-  #explainFailure(move: VersionMove, read: readonly ReadFile[]): string {
+  #explainFailure(
+    move: VersionMove,
+    target: PromotionTarget,
+    read: readonly ReadFile[],
+  ): SearchResult {
     const change = describeMove(move);
-    if (this.#fault !== "") return `it cannot be rendered with the ${change}: ${this.#fault}`;
+    if (this.#fault !== "") {
+      return {
+        kind: "refused",
+        reason: `it cannot be rendered with the ${change}: ${this.#fault}`,
+      };
+    }
+    if (followsRange(target)) {
+      return {
+        kind: "unrelated",
+        reason: "it follows a range of chart versions, which choose its images",
+      };
+    }
     const { field, tag } = move.from;
     const blocked = read.filter(({ obstacle }) => obstacle !== undefined);
     const file =
       blocked.find(({ text }) => tag !== "" && text.includes(tag)) ??
       blocked.find(({ path }) => path === field?.object.location.file);
     const cause = file ? `; ${file.path} ${file.obstacle}` : "";
-    return `no edit of the files that only it reads makes this change and no other: ${change}${cause}`;
+    const reason = `no edit of the files that only it reads makes this change and no other: ${change}${cause}`;
+    return { kind: "refused", reason };
   }
+}
+
+/** A value that is added for an image would then outlast the chart's next version. */
+function followsRange({ config: { helm } }: PromotionTarget): boolean {
+  return helm.chart !== undefined && listCharts(helm.chart, []).length === 0;
 }
 
 function findObstacle(text: string | undefined, isShared: boolean): string | undefined {

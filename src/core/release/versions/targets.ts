@@ -13,19 +13,6 @@ export function listInRepository(stack: StackConfig, stacks: StackSet): readonly
   );
 }
 
-/** The stack with this name, or else the first that reads this folder. */
-export function findTargetStack(
-  to: string,
-  origin: StackConfig,
-  stacks: StackSet,
-): StackConfig | undefined {
-  const folder = normalizeFolder(to);
-  return (
-    stacks.get(to) ??
-    listInRepository(origin, stacks).find(({ source }) => normalizeFolder(source.path) === folder)
-  );
-}
-
 /**
  * A top-level stack that reads a path of another cluster in the way in which the origin's own is read.
  * @param isValuesFile The path takes the place of the origin's last values file.

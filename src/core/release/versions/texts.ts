@@ -1,6 +1,7 @@
 import { durationText, shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../../report/documents/notification.ts";
 import { markdownCode } from "../../report/messages/markdown.ts";
+import type { VersionPromotionStatus } from "../../state/status/version-promotion.ts";
 
 export interface VersionOffer {
   readonly cluster: string;
@@ -11,8 +12,10 @@ export interface VersionOffer {
   readonly afterMs: number;
   /** What changes in the target. */
   readonly changes: readonly string[];
-  /** The stack's images and charts that the target does not use. */
-  readonly absent: readonly string[];
+  /** The stack's versions that are left out, and why. */
+  readonly omitted: readonly string[];
+  /** See `VersionPromotionStatus`. */
+  readonly ended: NonNullable<VersionPromotionStatus["ended"]>;
   /** Whether the agent keeps the pull request up to date. */
   readonly isFollowed: boolean;
 }
@@ -20,18 +23,16 @@ export interface VersionOffer {
 export function describeVersionRequest(
   offer: VersionOffer,
 ): Record<"title" | "body" | "message", string> {
-  const { absent, afterMs, changes, cluster, commit, isFollowed, stack, to } = offer;
+  const { afterMs, changes, cluster, commit, ended, isFollowed, omitted, stack, to } = offer;
   const [only = "", second] = changes;
   const title = `Promote ${stack} to ${to}${second === undefined && only.length < 80 ? `: ${only.replace(/^\w+ (\S+):/, "$1")}` : ""}`;
   const healthyText = afterMs === 0 ? "" : `, and has been healthy for ${durationText(afterMs)}`;
   const body = [
     `This changes these versions in ${markdownCode(to)}, and nothing else:`,
-    changes.map((each) => `- ${markdownCode(each)}`).join("\n"),
-    ...(absent.length === 0
+    changes.map((each) => `- ${markdownCode(each)}${describeRepeat(each, ended)}`).join("\n"),
+    ...(omitted.length === 0
       ? []
-      : [
-          `Not promoted, because the target does not use them: ${absent.map(markdownCode).join(", ")}.`,
-        ]),
+      : ["It leaves out:", omitted.map((each) => `- ${markdownCode(each)}`).join("\n")]),
     `Stack ${markdownCode(stack)} in cluster ${markdownCode(cluster)} has rolled them out with commit ${commit}${healthyText}. It has not run them with the target's own settings.`,
     isFollowed
       ? "Merge this in any way, or close it to skip these versions. While it is open, Lockstep follows newer versions that pass the same check, and closes it if these fail or are taken back."
@@ -39,6 +40,14 @@ export function describeVersionRequest(
   ].join("\n\n");
   const proof = `Proved by stack ${stack} in cluster ${cluster}, at ${shortCommit(commit)}.`;
   return { title, body, message: [title, changes.join("\n"), proof].join("\n\n") };
+}
+
+/** Versions are proved only together, so one that the target has turned down may return beside a new one. */
+function describeRepeat(change: string, ended: VersionOffer["ended"]): string {
+  const earlier = ended.findLast((each) => each.change === change);
+  if (earlier === undefined) return "";
+  const end = earlier.isMerged ? "merged, and then taken back" : "declined";
+  return ` **This was ${end}:** ${earlier.url}`;
 }
 
 export function describeVersionWithdrawal(reason: string): string {

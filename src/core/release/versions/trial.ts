@@ -14,7 +14,7 @@ import {
   type VersionMove,
 } from "./versions.ts";
 
-export interface StackRender {
+interface StackRender {
   readonly config: StackConfig;
   readonly checkout: RenderedContent;
 }

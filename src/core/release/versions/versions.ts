@@ -18,6 +18,8 @@ export interface PinnedVersion extends Pin {
   readonly name: string;
   /** On Docker Hub, another path is another publisher's image. */
   readonly isOnHub?: boolean;
+  /** For an image of the origin: no pod has run it. */
+  readonly isUntested?: boolean;
   /** For an image: its field, and the name of its container. */
   readonly field?: {
     readonly object: ParsedManifest;
@@ -109,9 +111,8 @@ export function findWanted(
   { kept = [], newest, proved }: Origin,
 ): Pin | undefined {
   const [wanted, next] = [findCounterpart(version, proved), findCounterpart(version, newest)];
-  if (wanted === undefined || (wanted.digest === "" && ["", "latest"].includes(wanted.tag))) {
-    return undefined;
-  }
+  if (wanted === undefined || wanted.isUntested === true) return undefined;
+  if (wanted.digest === "" && ["", "latest"].includes(wanted.tag)) return undefined;
   const isAhead = next && pinText(next) !== pinText(wanted) && pinText(next) === pinText(version);
   return isAhead || kept.some((each) => isSameVersion(each, version)) ? undefined : wanted;
 }
@@ -136,15 +137,38 @@ export function listKept(
   );
 }
 
-/** The origin's versions of which the target has no counterpart. */
+/** The origin's images and charts that the target does not use. */
 export function listAbsent(
   target: readonly PinnedVersion[],
   { proved }: Origin,
 ): readonly string[] {
   const used = new Set(target.flatMap((each) => listSimilar(each, proved)[0] ?? []));
-  return [
-    ...new Set(proved.flatMap((each) => (used.has(each) ? [] : `${each.kind} ${each.name}`))),
-  ];
+  const texts = proved.flatMap((each) => (used.has(each) ? [] : `${each.kind} ${each.name}`));
+  return [...new Set(texts)].map((text) => `${text}, which the target does not use`);
+}
+
+/** The origin's images that the target lacks only because they have not run. */
+export function listUntested(
+  target: readonly PinnedVersion[],
+  { proved }: Origin,
+): readonly string[] {
+  const texts = target.flatMap((each) => {
+    const found = findCounterpart(each, proved);
+    const isLeftOut = found?.isUntested === true && pinText(found) !== pinText(each);
+    return isLeftOut ? `image ${found.name} ${pinText(found)}, which no pod has run` : [];
+  });
+  return [...new Set(texts)];
+}
+
+/** Marks the images that only idle objects use. */
+export function markUntested(
+  versions: readonly PinnedVersion[],
+  idle: ReadonlySet<PinnedVersion>,
+): readonly PinnedVersion[] {
+  const running = versions.filter((each) => !idle.has(each));
+  return versions.map((each) =>
+    running.some((it) => isSameVersion(it, each)) ? each : { ...each, isUntested: true },
+  );
 }
 
 function isSameVersion(a: PinnedVersion, b: PinnedVersion): boolean {
@@ -179,12 +203,12 @@ function isCopyOf(a: PinnedVersion, b: PinnedVersion): boolean {
 function findCounterpart(
   version: PinnedVersion,
   others: readonly PinnedVersion[],
-): Pin | undefined {
+): PinnedVersion | undefined {
   const [found] =
     listSimilar(version, others).find((it) => new Set(it.map(pinText)).size === 1) ?? [];
   // The agent adds a digest to a chart that it verifies.
   const dropsDigest = version.kind === "chart" && version.digest === "";
-  return found && { tag: found.tag, digest: dropsDigest ? "" : found.digest };
+  return found && { ...found, digest: dropsDigest ? "" : found.digest };
 }
 
 /** Charts come first, because another version of a chart may bring other images. */

@@ -15,8 +15,8 @@ export const promotionDocumentSchema = z.object({
   url: z.string().exactOptional(),
   /** A line for each version that changes in the target. */
   changes: z.array(z.string()),
-  /** The stack's images and charts that the target does not use. */
-  absent: z.array(z.string()),
+  /** The stack's versions that are left out, and why. */
+  omitted: z.array(z.string()),
   files: z.array(z.object({ path: z.string(), diff: z.string() })),
 });
 export type PromotionDocument = ReadonlyOutput<typeof promotionDocumentSchema>;

@@ -4,7 +4,7 @@ import type { ReadonlyOutput } from "../../model/values/schema-types.ts";
 /** What has become of the newest versions that a stack with `promote.to` has proved. */
 export const versionPromotionSchema = z.object({
   to: z.string(),
-  /** `promoted`: they were merged, or the target had them. `skipped`: there is no such target, or it uses none of them. */
+  /** `promoted`: they were merged, or the target had them. `skipped`: there is no such target, it uses none of them, or they have not run. */
   state: z.enum(["waiting", "proposed", "promoted", "declined", "skipped", "failed"]),
   /** With `skipped` and `failed`. */
   reason: z.string().exactOptional(),
@@ -18,6 +18,10 @@ export const versionPromotionSchema = z.object({
     .exactOptional(),
   /** The key of the last versions that were promoted or declined. They are not offered again. */
   settled: z.string().exactOptional(),
+  /** The newest changes of the pull requests that users have merged or closed. Bounded. */
+  ended: z
+    .array(z.object({ change: z.string(), url: z.string(), isMerged: z.boolean() }))
+    .exactOptional(),
   /** The number of a rollout that is known to have those versions. */
   settledRollout: z.int().exactOptional(),
 });

@@ -204,9 +204,10 @@ test.each([
   ["../../values.yaml", 'helm.valuesFiles[0]: "../../values.yaml" leaves the repository'],
   ["prod.yaml", 'helm.valuesFiles[0]: "app/prod.yaml" does not exist'],
   ["broken.yaml", "app/broken.yaml: helm failed"],
+  ["alias.yaml", "yaml: a value begins with *, but names no anchor"],
 ])("rejects the values file %s", async (file, error) => {
   const { errors } = await renderOnce(
-    { ...BASE_CHART, "app/broken.yaml": "a: [" },
+    { ...BASE_CHART, "app/broken.yaml": "a: [", "app/alias.yaml": "password: *hunter2" },
     { config: { helm: { valuesFiles: [file] } } },
   );
   expect(errors).toEqual([expect.stringContaining(error)]);

@@ -1,9 +1,32 @@
 import { expect, test } from "vitest";
 import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
 
 function release(app: string, tag: string, environment = "staging") {
   return { [`apps/${app}/${environment}/a.yaml`]: workload(app, tag) };
+}
+
+function idle(environment: string, tag: string) {
+  const { spec } = JSON.parse(workload("report", tag));
+  const job = { jobTemplate: { spec: { template: spec.template } }, schedule: "0 3 * * *" };
+  const cronJob = {
+    apiVersion: "batch/v1",
+    kind: "CronJob",
+    metadata: { name: "report" },
+    spec: job,
+  };
+  return {
+    [`apps/web/${environment}/b.yaml`]: JSON.stringify(cronJob),
+    [`apps/web/${environment}/c.yaml`]: workload("spare", tag).replace(
+      '"replicas": 1',
+      '"replicas": 0',
+    ),
+  };
+}
+
+function cache(tag: string, environment: string) {
+  return { [`apps/web/${environment}/b.yaml`]: workload("cache", tag) };
 }
 
 /** `web` and `mail` run here. Their production folders belong to another cluster. */
@@ -120,7 +143,33 @@ test("a target that cannot be rendered is notified once, and gets its pull reque
 test("the pull request names the images that the target does not use", async () => {
   const agent = await start({ "apps/web/staging/b.yaml": workload("debug", "1.0.0") });
   await agent.deploy(release("web", "1.1.0"));
-  expect(agent.pulls()[0].body).toContain("does not use them: `image example/debug`.");
+  expect(agent.pulls()[0].body).toContain("`image example/debug, which the target does not use`");
+});
+
+test("an image is proposed only once a pod has run it", async () => {
+  const agent = await start({ ...idle("staging", "1.0.0"), ...idle("production", "1.0.0") });
+  await agent.deploy({ ...release("web", "1.1.0"), ...idle("staging", "2.0.0") });
+  expect(agent.pulls()[0].body).toContain("example/report 2.0.0, which no pod has run");
+  await agent.finish("web", "merged");
+  expect(agent.pullsOf("web")).toEqual(["merged 1.1.0"]);
+  const live = [...agent.cluster.objects.values()].find(({ kind }) => kind === "CronJob");
+  agent.cluster.put(withStatus(live, { lastSuccessfulTime: "2100-01-01T00:00:00Z" }));
+  await agent.wait(310_000);
+  expect(agent.statusOf("web").versionPromotion.offer.changes).toEqual([
+    "image example/report: 1.0.0 → 2.0.0",
+  ]);
+});
+
+test("a change that the target has taken back is marked when it returns beside another", async () => {
+  const agent = await start({ ...cache("1.0.0", "staging"), ...cache("1.0.0", "production") });
+  await agent.deploy(release("web", "1.1.0"));
+  await agent.finish("web", "merged");
+  await agent.restart(release("web", "1.0.0", "production"));
+  await agent.deploy(cache("1.0.1", "staging"));
+  expect(agent.pulls()[1].body.match(/^- .*$/gm)).toEqual([
+    "- `image example/cache: 1.0.0 → 1.0.1`",
+    expect.stringMatching(/web: 1.0.0 → 1.1.0` \*\*This was merged, and then taken back/),
+  ]);
 });
 
 test("an application without a target is skipped in silence, and one without versions needs none", async () => {
