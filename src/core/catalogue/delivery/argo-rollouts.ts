@@ -144,6 +144,28 @@ export const ARGO_ROLLOUTS: Integration = {
       },
       {
         manager: "rollouts-controller",
+        kinds: [
+          "VirtualRouter.appmesh.k8s.aws",
+          "TraefikService.traefik.io",
+          "TraefikService.traefik.containo.us",
+          "ApisixRoute.apisix.apache.org",
+        ],
+        paths: [
+          "/spec/routes/*/*/action/weightedTargets/*/weight",
+          "/spec/weighted/services/*/weight",
+          "/spec/http/*/backends/*/weight",
+        ],
+        reason: "canary weights",
+      },
+      {
+        // The project's example has a placeholder in Git.
+        manager: "rollouts-controller",
+        kinds: ["VirtualNode.appmesh.k8s.aws"],
+        paths: ["/spec/podSelector/matchLabels/rollouts-pod-template-hash"],
+        reason: "routing to the stable or the canary pods",
+      },
+      {
+        manager: "rollouts-controller",
         kinds: ["VirtualService.networking.istio.io"],
         paths: ["/spec/http/*"],
         addsOnly: true,

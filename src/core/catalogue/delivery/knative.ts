@@ -8,6 +8,7 @@ export const KNATIVE: Integration = {
   sources: [
     "https://github.com/knative/specs/blob/HEAD/specs/common/error-signalling.md",
     "https://github.com/knative/pkg/blob/HEAD/webhook/resourcesemantics/defaulting/defaulting.go",
+    "https://github.com/knative/serving/tree/HEAD/config/core/webhooks",
     "https://github.com/knative/serving/tree/HEAD/config/core/300-resources",
     "https://github.com/knative/eventing/tree/HEAD/config/core/resources",
   ],
@@ -29,15 +30,22 @@ export const KNATIVE: Integration = {
         kinds: [
           "MutatingWebhookConfiguration.admissionregistration.k8s.io",
           "ValidatingWebhookConfiguration.admissionregistration.k8s.io",
-          "CustomResourceDefinition.apiextensions.k8s.io",
         ],
         paths: [
           "/webhooks/[name=*.knative.dev]/rules",
           "/webhooks/[name=*.knative.dev]/namespaceSelector",
           "/webhooks/[name=*.knative.dev]/objectSelector",
           "/webhooks/[name=*.knative.dev]/clientConfig/service/path",
-          "/spec/conversion/webhook/clientConfig/service/path",
+          "/webhooks/[name=*.knative.dev]/matchPolicy",
+          "/webhooks/[name=*.knative.dev]/reinvocationPolicy",
         ],
+        // The release manifests have rules and selectors too, which the webhook replaces.
+        reason: "its webhooks register themselves",
+      },
+      {
+        manager: "webhook",
+        kinds: ["CustomResourceDefinition.apiextensions.k8s.io"],
+        paths: ["/spec/conversion/webhook/clientConfig/service/path"],
         addsOnly: true,
         reason: "its webhooks register themselves",
       },

@@ -77,6 +77,16 @@ const REPORTS = [
   },
 ];
 
+function webhooksFor(...versions: string[]) {
+  const rule = {
+    apiGroups: ["serving.knative.dev"],
+    operations: ["CREATE"],
+    resources: ["routes"],
+  };
+  const rules = versions.map((version) => ({ ...rule, apiVersions: [version], scope: "*" }));
+  return { webhooks: [{ ...WEBHOOK, name: "validation.webhook.serving.knative.dev", rules }] };
+}
+
 describeReal("Harmful reverts from public bug reports", () => {
   test.concurrent.for(sampleRows(REPORTS, ({ manifest }) => manifest.kind !== "Secret"))(
     "the fields that $manager wrote survive a pass and a commit",
@@ -91,6 +101,32 @@ describeReal("Harmful reverts from public bug reports", () => {
       expect(await object.live()).toMatchObject(written);
     },
   );
+
+  // https://github.com/fluxcd/kustomize-controller/issues/792
+  test.concurrent("Knative's webhook may replace the rules of its manifest, but a person may not", async ({
+    onTestFinished: registerCleanup,
+  }) => {
+    const manifest = {
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind: "ValidatingWebhookConfiguration",
+      metadata: { name: "knative-rules" },
+      ...webhooksFor("*"),
+    };
+    const object = await OperatedObject.open({ registerCleanup }, manifest);
+    registerCleanup(async () => admin().delete(object.target));
+    const registered = webhooksFor("v1", "v1beta1");
+    await object.patch("webhook", registered);
+    expect((await object.reconcile()).inSync).toBe(true);
+    await object.commit(withMetadata(manifest, { labels: { tier: "b" } }));
+    expect(await object.live()).toMatchObject({
+      webhooks: [{ rules: registered.webhooks[0].rules }],
+    });
+    await object.patch("kubectl-edit", webhooksFor("v2"));
+    await eventually("the edit is reverted", async () => {
+      await object.reconcile();
+      return JSON.stringify(await object.live()).includes('"apiVersions":["*"]');
+    });
+  });
 
   test.concurrent("a scale-down is reverted if it lacks kube-downscaler's annotation, or if a person made it", async ({
     onTestFinished: registerCleanup,
