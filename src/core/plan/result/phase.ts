@@ -3,8 +3,8 @@ import { isBuiltInKind, workloadFamilyOf } from "../../model/object/kind-family.
 import { isTerminating } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import { isHealthUnknown } from "../../rollout/health/health.ts";
+import { describeManualWait } from "../../rollout/health/manual-wait.ts";
 import { fingerprintProgress } from "../../rollout/health/progress.ts";
-import { isPausedByPartition } from "../../rollout/health/workloads.ts";
 import { awaitReaction, continueAwaitingReaction } from "../../rollout/owned/operator-reaction.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import { hasStatus } from "../../rollout/status-fields.ts";
@@ -154,8 +154,10 @@ export function phaseOfRollout(
     const conditions = [...suspension, { type: "Waiting", message: verdict.message }] as const;
     return { ...plainPhase("ApplyingChanges"), conditions };
   }
-  if (verdict.kind === "waiting" && isPausedByPartition(rollout.object)) {
-    const message = `${verdict.message}; lower the partition in Git to update the other pods`;
+  const manualStep = describeManualWait(rollout.object, verdict);
+  // A hook that stalls can be replaced by a later commit, so it keeps its deadline.
+  if (manualStep !== undefined && item.hook === undefined) {
+    const message = `${verdict.message}; ${manualStep}`;
     return { ...plainPhase("ApplyingChanges"), conditions: [{ type: "Waiting", message }] };
   }
   return phaseOfProgress(item, verdict, rollout, context);

@@ -81,7 +81,6 @@ const VOLUME_CHANGE_CONDITIONS: readonly string[] = [
   "NodeResizeError",
   "ModifyVolumeError",
   "Resizing",
-  "FileSystemResizePending",
   "ModifyingVolume",
 ];
 
@@ -104,8 +103,10 @@ function assessClaim(rollout: RolloutStatus): Verdict {
     const message = `phase ${phase ?? "unknown"}, not Bound${cause && `: ${cause}`}`;
     return { kind: "waiting", reason: "NotReady", message, ...(codes.length > 0 && { codes }) };
   }
+  // The volume has grown, and its file system follows once a pod mounts it. Waiting could hold that pod.
+  const awaitsMount = conditionStatus(object, "FileSystemResizePending") === "True";
   const changeConditionType = VOLUME_CHANGE_CONDITIONS.find(
-    (type) => conditionStatus(object, type) === "True",
+    (type) => conditionStatus(object, type) === "True" && !(awaitsMount && type === "Resizing"),
   );
   const changeVerdict =
     changeConditionType === undefined
@@ -212,8 +213,9 @@ const CA_INJECTION_ANNOTATIONS = [
  * the bundle is injected, because every call fails until then.
  */
 function assessCaInjection({ object }: RolloutStatus): Verdict {
-  const annotations = objectAt(object, "metadata", "annotations") ?? {};
-  const annotation = CA_INJECTION_ANNOTATIONS.find((key) => Object.hasOwn(annotations, key));
+  const annotation = CA_INJECTION_ANNOTATIONS.find(
+    (key) => !["", "false"].includes(annotationOf(object, key) ?? ""),
+  );
   const isInjected = clientConfigsOf(object).every(
     (clientConfig) => (textAt(clientConfig, "caBundle") ?? "") !== "",
   );
@@ -234,7 +236,7 @@ function clientConfigsOf(body: JsonObject): readonly Json[] {
 }
 
 /**
- * A LoadBalancer Service is ready when it has an address. Other types are ready at once.
+ * A LoadBalancer Service is ready when it has an address, in its status or in `spec.externalIPs`. Other types are ready at once.
  *
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
@@ -243,9 +245,11 @@ function assessService({ object }: RolloutStatus): Verdict {
   if (conditionStatus(object, "LoadBalancerPortsError") === "True") {
     return waiting("NotReady", formatCondition(object, "LoadBalancerPortsError"));
   }
-  return listAt(object, "status", "loadBalancer", "ingress").length > 0
-    ? OK
-    : waiting("NotReady", "the load balancer has no address yet");
+  const addresses = [
+    ...listAt(object, "status", "loadBalancer", "ingress"),
+    ...listAt(object, "spec", "externalIPs"),
+  ];
+  return addresses.length > 0 ? OK : waiting("NotReady", "the load balancer has no address yet");
 }
 
 /**

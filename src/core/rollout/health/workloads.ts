@@ -20,7 +20,7 @@ const NO_DEADLINE = 2_147_483_647;
 
 /**
  * A Deployment is rolled out when all replicas are updated and available, and no old pod remains,
- * not even a terminating one. A paused Deployment is never rolled out.
+ * not even a terminating one. A pause matters only while something is left to roll out.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#deployment-status
  */
@@ -33,15 +33,8 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
   const pods = findPodRevisions(rollout);
   const surgeCount = (statusCount(object, "replicas") ?? 0) - desiredCount;
   const surgeText = `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`;
-  return firstNotOk([
-    valueAt(object, "spec", "paused") === true
-      ? {
-          kind: "waiting",
-          reason: "RollingOut",
-          message: "it is paused (spec.paused)",
-          codes: ["Paused"],
-        }
-      : OK,
+  const isPaused = valueAt(object, "spec", "paused") === true;
+  const verdict = firstNotOk([
     isOverdue ? failed(formatCondition(object, "Progressing")) : OK,
     assessRevisions(pods, desiredCount),
     requireCount("replicas", "created", "RollingOut"),
@@ -49,10 +42,19 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
     surgeCount > 0 ? waiting("RollingOut", surgeText) : OK,
     requireCount("availableReplicas", "available", "NotReady"),
     requireCount("readyReplicas", "ready", "NotReady"),
-    assessDeploymentConditions(object),
+    // A pause leaves the condition Progressing unknown.
+    isPaused ? requireCondition(object, "Available") : assessDeploymentConditions(object),
     assessPodReadiness(pods, desiredCount),
   ]);
+  return isPaused && verdict.kind !== "ok" ? PAUSED : verdict;
 }
+
+const PAUSED: Verdict = {
+  kind: "waiting",
+  reason: "RollingOut",
+  message: "it is paused (spec.paused)",
+  codes: ["Paused"],
+};
 
 function assessDeploymentConditions(body: JsonObject): Verdict {
   const deadline = numberAt(body, "spec", "progressDeadlineSeconds") ?? NO_DEADLINE;
@@ -116,7 +118,7 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
 
 /**
  * A ReplicaSet or ReplicationController is ready when the desired number of pods is available. It
- * does not replace pods after a template change, so only version checks detect outdated pods.
+ * does not replace or relabel pods after a template change, so only version checks detect outdated pods.
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/
  */
@@ -128,7 +130,6 @@ export function assessReplicaSet(rollout: RolloutStatus): Verdict {
     conditionStatus(object, "ReplicaFailure") === "True"
       ? waiting("NotReady", formatCondition(object, "ReplicaFailure"))
       : OK,
-    requireCount("fullyLabeledReplicas", "labelled", "RollingOut"),
     requireCount("availableReplicas", "available", "NotReady"),
     requireCount("readyReplicas", "ready", "NotReady"),
     assessSurplus(object, desiredCount),

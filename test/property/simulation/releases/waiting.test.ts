@@ -33,9 +33,8 @@ test("a release that is paused casts no doubt on the one before it", async () =>
   const world = await release({}, "none");
   world.git.commit({ db: 3, pause: 1 });
   await world.wait(400_000);
-  expect(world.statuses[0]?.faults).toMatchObject([
-    { commit: world.git.commits.at(-1)?.id, evidence: expect.stringContaining("paused") },
-  ]);
+  expect(world.records[0]?.outcome).toBe("in-progress");
+  expect(world.statuses[0]?.faults ?? []).toEqual([]);
   expect([world.versionOf("db"), findLastGood(world.records)?.number]).toEqual([3, 2]);
   world.git.commit({ pause: 0 });
   await world.wait(10_000);

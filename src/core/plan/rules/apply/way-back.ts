@@ -3,12 +3,12 @@ import { kindKey, objectKey } from "../../../model/object/object-id.ts";
 import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
 import { isReversible } from "../../../rollout/graph/model/edge.ts";
 import { isInferred } from "../../../rollout/graph/model/origin.ts";
-import { isPausedByPartition } from "../../../rollout/health/workloads.ts";
+import { describeManualWait } from "../../../rollout/health/manual-wait.ts";
 import { mayRunOlderSpec } from "../../../rollout/pods/revisions.ts";
 import { reasonInfo } from "../../../rollout/reasons.ts";
 import type { RolloutStatus } from "../../../rollout/rollout-status.ts";
 import { type Blocker, STACK_ORIGIN } from "../../../rollout/verdict.ts";
-import { waitsForRollback } from "../../context/endpoints.ts";
+import { assessLiveRollout, waitsForRollback } from "../../context/endpoints.ts";
 import { findNeighbours } from "../../context/neighbours.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import { hasChange } from "../../desired/hook-runs.ts";
@@ -72,7 +72,8 @@ export function describeUnfinishedRollback(
   if (rollout === undefined) return undefined;
   if (isCronJob(item)) return describeLaterJobs(item, rollout, context);
   const isRollingBack =
-    !isPausedByPartition(rollout.object) &&
+    describeManualWait(rollout.object, assessLiveRollout(item.manifest.id, context)) ===
+      undefined &&
     (rollout.servedBy !== undefined || mayRunOlderSpec(rollout)) &&
     (isRollback === true || runsLaterImages(item, rollout, context.snapshot)) &&
     choosePhase({ ...item, isPending: false }, NOTHING_DECIDED, context).phase ===

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
@@ -10,6 +11,7 @@ import {
   rolloutStatusOf,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
+import { parseTable } from "../../../../support/runner/parse-table.ts";
 
 const POD_STATUSES: Readonly<Record<string, JsonObject>> = {
   ready: { conditions: [{ type: "Ready", status: "True" }] },
@@ -91,4 +93,35 @@ test("a StatefulSet that has reached its partition waits without a deadline, and
   const [plan] = planWithQueryResults(snapshot).plan.objects;
   expect([plan?.phase, plan?.requeueAtMs]).toEqual(["ApplyingChanges", undefined]);
   expect(plan?.conditions[0]?.message).toContain("(partition 1)");
+});
+
+const WORKLOAD = "replicas: 2, selector: {matchLabels: {app: db}}";
+
+// Columns: kind, spec, status, and the step that is left to a person, or `deadline`.
+test.each(
+  parseTable(`
+  StatefulSet.apps | ${WORKLOAD}, ${ON_DELETE} | updateRevision: b, readyReplicas: 2 | delete the old pods
+  StatefulSet.apps | ${WORKLOAD}, ${ON_DELETE} | updateRevision: b, readyReplicas: 2, updatedReplicas: 1 | delete the old pods
+  StatefulSet.apps | ${WORKLOAD}, ${ON_DELETE} | updateRevision: b, readyReplicas: 1, updatedReplicas: 1 | deadline
+  StatefulSet.apps | ${WORKLOAD}, ${ON_DELETE} | updateRevision: b, readyReplicas: 2, updatedReplicas: 2 | deadline
+  StatefulSet.apps | ${WORKLOAD} | updateRevision: b, readyReplicas: 2 | deadline
+  DaemonSet.apps | ${WORKLOAD}, ${ON_DELETE} | desiredNumberScheduled: 3, numberReady: 3 | delete the old pods
+  DaemonSet.apps | ${WORKLOAD}, ${ON_DELETE} | desiredNumberScheduled: 3, numberReady: 2 | deadline
+  Deployment.apps | ${WORKLOAD}, paused: true | readyReplicas: 2 | remove spec.paused
+  Deployment.apps | ${WORKLOAD} | readyReplicas: 2 | deadline
+  Job.batch | suspend: true | ready: 0 | remove spec.suspend
+  Job.batch | parallelism: 0 | ready: 0 | raise spec.parallelism
+  Job.batch | parallelism: 1 | ready: 0 | deadline
+  PersistentVolume | persistentVolumeReclaimPolicy: Retain | phase: Released | remove its spec.claimRef
+  PersistentVolume | persistentVolumeReclaimPolicy: Delete | phase: Released | deadline
+`),
+)("a %s {%s} with the status {%s} waits for: %s", (kind, spec, status, step) => {
+  const object = manifest(`${kind}/shop/db`, { spec: `{${spec}}` });
+  const live = withStatus(appliedAt(object), parse(`{observedGeneration: 1, ${status}}`));
+  const snapshot = snapshotOf({ git: [object], before: [object], live: [live] });
+  const [plan] = planWithQueryResults(snapshot).plan.objects;
+  expect(plan?.phase).toBe("ApplyingChanges");
+  expect(plan?.requeueAtMs === undefined ? plan?.conditions[0]?.message : "deadline").toContain(
+    step,
+  );
 });

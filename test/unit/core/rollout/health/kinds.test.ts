@@ -27,6 +27,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     ReplicaSet.apps/n/x | {spec: {replicas: 1}, status: {replicas: 1, fullyLabeledReplicas: 1, readyReplicas: 1, availableReplicas: 1}} | Current | NotObserved: generation 2 of the ReplicaSet, observed none
     ReplicaSet.apps/n/x | {spec: {replicas: 1}, status: {observedGeneration: 2, replicas: 2, fullyLabeledReplicas: 1, readyReplicas: 1, availableReplicas: 1}} | = | RollingOut: 2 pods, 1 wanted
     ReplicaSet.apps/n/x | {status: {observedGeneration: 2, conditions: [{type: ReplicaFailure, status: "True", reason: FailedCreate, message: quota}]}} | = | NotReady: ReplicaFailure is True: FailedCreate: quota
+    ReplicaSet.apps/n/x | {spec: {replicas: 1}, status: {observedGeneration: 2, replicas: 1, readyReplicas: 1, availableReplicas: 1}} | InProgress | ok
     ReplicationController/n/x | {spec: {replicas: 1}, status: {observedGeneration: 2, replicas: 1, fullyLabeledReplicas: 1, readyReplicas: 1, availableReplicas: 1}} | = | ok
     ReplicationController/n/x | {spec: {replicas: 1}, status: {observedGeneration: 2, replicas: 1, fullyLabeledReplicas: 1}} | Current | NotReady: 0 of 1 pods available
     Pod/n/x | {status: {phase: Running, conditions: [{type: Ready, status: "True"}]}} | = | ok
@@ -61,7 +62,8 @@ describe("verdicts by kind, and where kstatus differs", () => {
     PersistentVolumeClaim/n/x | {status: {phase: Bound, capacity: {storage: 1Gi}}} | = | ok
     PersistentVolumeClaim/n/x | {status: {phase: Pending}} | = | NotReady: phase Pending, not Bound: it names no StorageClass
     PersistentVolumeClaim/n/x | {status: {phase: Lost}} | InProgress | failed: phase Lost: its volume is gone
-    PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: FileSystemResizePending, status: "True", message: waits for a pod}]}} | Current | RollingOut: FileSystemResizePending is True: waits for a pod
+    PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: FileSystemResizePending, status: "True", message: waits for a pod}]}} | = | ok
+    PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: Resizing, status: "True"}, {type: FileSystemResizePending, status: "True"}]}} | = | ok
     PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: Resizing, status: "True"}]}} | Current | RollingOut: Resizing is True
     PersistentVolumeClaim/n/x | {status: {phase: Bound, conditions: [{type: Resizing, status: "False"}]}} | = | ok
     PersistentVolumeClaim/n/x | {status: {phase: Bound, allocatedResourceStatuses: {storage: NodeResizeInfeasible}}} | Current | failed: it cannot be resized: NodeResizeInfeasible
@@ -70,6 +72,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     Service/n/x | {spec: {type: LoadBalancer, clusterIP: 10.0.0.1}, status: {loadBalancer: {}}} | Current | NotReady: the load balancer has no address yet
     Service/n/x | {spec: {type: LoadBalancer, clusterIP: 10.0.0.1}, status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}}} | = | ok
     Service/n/x | {spec: {type: LoadBalancer, clusterIP: 10.0.0.1}, status: {loadBalancer: {ingress: [{ip: 192.0.2.1}]}, conditions: [{type: LoadBalancerPortsError, status: "True", reason: PortsTaken}]}} | Current | NotReady: LoadBalancerPortsError is True: PortsTaken
+    Service/n/x | {spec: {type: LoadBalancer, clusterIP: 10.0.0.1, externalIPs: [192.0.2.1]}, status: {loadBalancer: {}}} | = | ok
     Ingress.networking.k8s.io/n/x | {status: {loadBalancer: {}}} | = | ok
     CustomResourceDefinition.apiextensions.k8s.io/x | {status: {conditions: [{type: NamesAccepted, status: "True"}, {type: Established, status: "True"}]}} | = | ok
     CustomResourceDefinition.apiextensions.k8s.io/x | {status: {conditions: [{type: NamesAccepted, status: "False", reason: Conflict}]}} | = | failed: NamesAccepted is False: Conflict
@@ -96,6 +99,7 @@ describe("verdicts by kind, and where kstatus differs", () => {
     ValidatingWebhookConfiguration.admissionregistration.k8s.io/x | {webhooks: [{clientConfig: {}}]} | = | ok
     ValidatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, webhooks: [{clientConfig: {caBundle: Zg==}}, {clientConfig: {}}]} | Current | NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet
     MutatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: n/c}}, webhooks: [{clientConfig: {caBundle: Zg==}}]} | = | ok
+    MutatingWebhookConfiguration.admissionregistration.k8s.io/x | {metadata: {annotations: {cert-manager.io/inject-ca-from: "", cert-manager.io/inject-apiserver-ca: "false"}}, webhooks: [{clientConfig: {}}]} | = | ok
     ConfigMap/n/x | {} | = | ok
     ConfigMap/n/x | {metadata: {deletionTimestamp: t}} | Terminating | TargetTerminating: it is being deleted
     Secret/n/x | {} | = | ok

@@ -70,8 +70,17 @@ describe("Deployment health", () => {
       "NotReady: 2 of 3 pods ready",
     ],
     [
-      "paused, although all pods are updated",
-      { pods: threeNewPods, spec: "{paused: true}" },
+      "paused, with nothing left to roll out",
+      {
+        pods: threeNewPods,
+        spec: "{paused: true, progressDeadlineSeconds: 600}",
+        status: `{conditions: [{type: Available, status: "True"}, {type: Progressing, status: Unknown}]}`,
+      },
+      "ok",
+    ],
+    [
+      "paused, with pods to update",
+      { pods: threeNewPods, spec: "{paused: true}", status: "{updatedReplicas: 2}" },
       "RollingOut: it is paused (spec.paused)",
     ],
     [
