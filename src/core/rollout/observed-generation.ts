@@ -1,12 +1,19 @@
 import { rolloutFactsOf } from "../catalogue/rollouts.ts";
-import { type Json, type JsonObject, listAt, textAt, valueAt } from "../model/object/json.ts";
+import {
+  type Json,
+  type JsonObject,
+  listAt,
+  objectAt,
+  textAt,
+  valueAt,
+} from "../model/object/json.ts";
 import { isBuiltInKind, workloadFamilyOf } from "../model/object/kind-family.ts";
 import { generationOf, idOf } from "../model/object/live-object.ts";
 import { kindKey } from "../model/object/object-id.ts";
 import { findCatalogueRule, type HealthRule } from "./health-rule.ts";
 import { findSyncedGeneration, findUnansweredChange } from "./metadata-changes.ts";
 import type { RolloutStatus } from "./rollout-status.ts";
-import { conditionOf } from "./status-fields.ts";
+import { areAllReplicasUpdatedAndReady, conditionOf } from "./status-fields.ts";
 import { findWriteTime } from "./write-times.ts";
 
 /**
@@ -24,7 +31,7 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
   const setting = findSetting(rollout);
-  if (setting === "ignored") return true;
+  if (setting === "ignored" || isRolledOutUnderHash(object)) return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
   const observedGeneration = statusGenerationOf(object);
@@ -36,6 +43,12 @@ export function isGenerationObserved(rollout: RolloutStatus): boolean {
     areConditionsCurrent(object, generation) &&
     findUnansweredChange(object) === undefined
   );
+}
+
+/** Some operators write a hash of the spec, which no generation will match. Then the replica counts decide. */
+function isRolledOutUnderHash(object: JsonObject): boolean {
+  const text = textAt(object, "status", "observedGeneration") ?? "";
+  return /^(?!\d+$)[\da-z]{6,}$/.test(text) && areAllReplicasUpdatedAndReady(object);
 }
 
 function findSetting({ object, rule = {} }: RolloutStatus): HealthRule["observedGeneration"] {
@@ -93,12 +106,50 @@ function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   // If Ready is current, an older condition only records a past step, such as Initialized.
   const isReadyCurrent = (observedGenerationOf(conditionOf(body, "Ready")) ?? -1) >= generation;
   const topLevelConditions = isReadyCurrent ? [] : listAt(body, "status", "conditions");
-  const nestedConditions = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap(
+  const current = withoutFormerParents(body);
+  const nestedConditions = NESTED_LISTS.flatMap((key) => listAt(current, "status", key)).flatMap(
     (each) => listAt(each, "conditions"),
   );
   return [...topLevelConditions, ...nestedConditions].every(
     (each) => (observedGenerationOf(each) ?? generation) >= generation,
   );
+}
+
+/**
+ * Removes the entries that Gateway API controllers leave behind: the spec no longer names the parent,
+ * and the same controller has answered the current generation in another entry.
+ */
+export function withoutFormerParents(object: JsonObject): JsonObject {
+  const key = ["parents", "ancestors"].find((each) => listAt(object, "status", each).length > 1);
+  if (key === undefined) return object;
+  const generation = generationOf(object) ?? 0;
+  const entries = listAt(object, "status", key);
+  const refs = ["parentRefs", "targetRefs"].flatMap((each) => listAt(object, "spec", each));
+  const named = new Set([...refs, valueAt(object, "spec", "targetRef")].map(parentNameOf));
+  const answering = new Set(
+    entries
+      .filter((each) => generationsOf(each).includes(generation))
+      .map((each) => textAt(each, "controllerName")),
+  );
+  const current = entries.filter((each) => {
+    const controller = textAt(each, "controllerName");
+    const generations = generationsOf(each);
+    const isOutdated =
+      generations.length > 0 && generations.every((one) => (one ?? generation) < generation);
+    const isNamed = named.has(
+      parentNameOf(valueAt(each, "parentRef") ?? valueAt(each, "ancestorRef")),
+    );
+    return !isOutdated || isNamed || controller === undefined || !answering.has(controller);
+  });
+  return { ...object, status: { ...objectAt(object, "status"), [key]: current } };
+}
+
+function generationsOf(entry: Json): readonly (number | undefined)[] {
+  return listAt(entry, "conditions").map(observedGenerationOf);
+}
+
+function parentNameOf(ref: Json | undefined): string {
+  return `${textAt(ref, "name")}/${textAt(ref, "sectionName")}`;
 }
 
 function statusGenerationOf(object: JsonObject): number | undefined {

@@ -52,3 +52,20 @@ export function summarizeConditions(body: JsonObject): readonly string[] {
     (each) => `${textAt(each, "type")}=${textAt(each, "status")}`,
   );
 }
+
+/** Whether the status has exactly the replicas that the spec asks for, all updated and ready. */
+export function areAllReplicasUpdatedAndReady(object: JsonObject): boolean {
+  const wanted = specReplicasOf(object);
+  return (
+    wanted !== undefined &&
+    ["replicas", "updatedReplicas", "readyReplicas"].every(
+      (key) => numberAt(object, "status", key) === wanted,
+    )
+  );
+}
+
+export function specReplicasOf(object: JsonObject): number | undefined {
+  return ["replicas", "instances", "replicaCount"]
+    .map((key) => numberAt(object, "spec", key))
+    .find((count) => count !== undefined);
+}

@@ -6,7 +6,7 @@ const ROUTE_KINDS = ["HTTP", "GRPC", "TLS", "TCP", "UDP"].map(
 
 const ROUTE_HEALTH = {
   ready: "all(status.parents, condition(Accepted))",
-  progressing: "any(status.parents, !condition(ResolvedRefs))",
+  progressing: "any(status.parents, !condition(ResolvedRefs) || !condition(Programmed))",
   failed: `any(status.parents, condition(PartiallyInvalid) || conditions[type=Accepted].reason in ["NotAllowedByListeners", "NoMatchingListenerHostname", "UnsupportedValue", "IncompatibleFilters"])`,
 } as const;
 

@@ -15,6 +15,8 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  listAt,
+  objectAt,
   valueAt,
 } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
@@ -29,11 +31,18 @@ import {
   describeUnobservedGeneration,
   isGenerationObserved,
   mayFailureConcernCurrentSpec,
+  withoutFormerParents,
 } from "../observed-generation.ts";
 import { reassessFailure } from "../owned/primary.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { formatCause } from "../stall-reasons.ts";
-import { conditionStatus, formatCondition, hasStatus, NO_STATUS } from "../status-fields.ts";
+import {
+  areAllReplicasUpdatedAndReady,
+  conditionStatus,
+  formatCondition,
+  hasStatus,
+  NO_STATUS,
+} from "../status-fields.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findWriteTime } from "../write-times.ts";
 import { assessByConventions, readSignals } from "./conventions/conventions.ts";
@@ -149,16 +158,48 @@ function assessKind(rollout: RolloutStatus): Verdict {
   const userVerdict = rule === undefined ? OK : assessByUserRule(rollout, rule);
   if (userVerdict.kind !== "ok" || rule?.lua !== undefined) return userVerdict;
   if (isBuiltInKind(object)) return chooseKindRule(object)(rollout);
-  return decidesReadiness(rule) ? OK : assessCustomKind(rollout);
+  return decidesReadiness(rule) ? OK : assessCustomKind(withStandardStatus(rollout));
+}
+
+/** The status as the catalogue and the conventions read it. A user's rule reads it as it is. */
+function withStandardStatus(rollout: RolloutStatus): RolloutStatus {
+  const object = withoutFormerParents(rollout.object);
+  const written = listAt(object, "status", "conditions");
+  if (!written.some(hasBooleanStatus)) return { ...rollout, object };
+  const conditions = written.map((each) =>
+    hasBooleanStatus(each) ? { ...each, status: each["status"] === true ? "True" : "False" } : each,
+  );
+  const status = { ...objectAt(object, "status"), conditions };
+  return { ...rollout, object: { ...object, status } };
+}
+
+function hasBooleanStatus(condition: Json): condition is JsonObject {
+  return isJsonObject(condition) && typeof condition["status"] === "boolean";
 }
 
 function assessCustomKind(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const malformed = findMalformedField(object);
   if (malformed !== undefined) return waiting("NotReady", `${malformed} has an unexpected type`);
-  const rule = findCatalogueRule(object) ?? {};
+  const rule = chooseCatalogueRule(object);
   const verdict = reassessFailure(rollout, assessByCatalogueRule(object, rule));
   return verdict.kind === "ok" && rule.ready === undefined ? assessByConventions(rollout) : verdict;
+}
+
+/**
+ * Some versions of an operator lack the fields that `ready` reads. If the counts show a finished
+ * rollout, the conventions decide in its place.
+ */
+function chooseCatalogueRule(object: JsonObject): HealthRule {
+  const rule = findCatalogueRule(object) ?? {};
+  const { ready, ...otherClauses } = rule;
+  const lacksFields =
+    ready !== undefined &&
+    areAllReplicasUpdatedAndReady(object) &&
+    evaluateExpression(ready, object) === "unknown" &&
+    findMistypedFields(ready, object).length === 0 &&
+    conditionStatus(object, "Ready") === undefined;
+  return lacksFields ? otherClauses : rule;
 }
 
 /**
@@ -181,12 +222,15 @@ function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
   if (decidesReadiness(rule) || isBuiltInKind(object)) return false;
-  if (findMalformedField(object) !== undefined) return false;
+  const standard = withStandardStatus(rollout);
+  if (findMalformedField(standard.object) !== undefined) return false;
   const verdict = assessHealth(rollout);
   if (verdict.kind !== "waiting" || verdict.reason === "RollingOut") return false;
   if (findCatalogueRule(object)?.ready !== undefined) return false;
   if (assessOwnedWorkloads(rollout, assessHealth).kind !== "ok") return false;
-  return !hasStatus(object) || (verdict.reason === "NotReady" && readSignals(rollout).length === 0);
+  return (
+    !hasStatus(object) || (verdict.reason === "NotReady" && readSignals(standard).length === 0)
+  );
 }
 
 type Clause = "failed" | "progressing" | "ready";

@@ -151,12 +151,14 @@ function isLeftFromFinishedWork(
 ): boolean {
   if (type === "Running") return isCompleted && reason !== "Running";
   if (isReady && FIRST_START.test(type)) return true;
-  if (!isWorkInProgress(type)) return false;
+  // `Created=True` with the reason `Creating` names the work that has led to it.
+  if (EARLY_STEP.test(type)) return isWorkInProgress(reason);
+  if (!isWorkInProgress(type) && !/^Wait(?:For|ing)/.test(type)) return false;
   // As with Progressing on a Deployment, the reason may show that the work is done.
   const isDone =
     type === "Progressing"
       ? meaningOf(reason, kind) === "ready"
-      : /(?:Completed?|Finished|Succeeded)$/.test(reason) && meaningOf(reason) === "ready";
+      : /(?:Completed?|Done|Finished|Succeeded)$/.test(reason) && meaningOf(reason) === "ready";
   return isDone || (isCompleted && isTaskKind(kind));
 }
 

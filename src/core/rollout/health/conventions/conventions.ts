@@ -25,7 +25,8 @@ import {
   statusPath,
   unexpectedTypeSignal,
 } from "./fields.ts";
-import { isRecordKind, isTaskKind, type Signal } from "./vocabulary.ts";
+import { isStoppedOnRequest, statusAtScale } from "./rest.ts";
+import { isRecordKind, isTaskKind, meaningOf, type Signal } from "./vocabulary.ts";
 
 const LISTED_FIELDS_MAX = 6;
 
@@ -61,7 +62,8 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
 export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   const { object } = rollout;
   const { kind } = idOf(object);
-  const status = objectAt(object, "status") ?? {};
+  const status = statusAtScale(object);
+  if (!isTaskKind(kind) && isStoppedOnRequest(object)) return readStoppedSignals(rollout, status);
   const componentGroups = findComponentGroups(status);
   const countSignals = [...readCounts(rollout), ...readComponentCounts(componentGroups, object)];
   const componentSignals = hasReadyCondition(status) ? [] : readComponents(componentGroups, object);
@@ -82,6 +84,18 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   // If the object has no signal of its own, it is ready when all its components are.
   const fallbackSignals = [...componentSignals, ...readComponentFlags(status, kind)];
   return fallbackSignals.every(({ meaning }) => meaning === "ready") ? fallbackSignals : [];
+}
+
+/** A stopped object has no ready parts, so only errors and an outdated status count against it. */
+function readStoppedSignals(rollout: RolloutStatus, status: JsonObject): readonly Signal[] {
+  const { kind } = idOf(rollout.object);
+  const signals = [...readConditions(status, kind), ...readStates(status, kind)];
+  return [
+    { meaning: "ready", message: "it is stopped, as its spec asks" },
+    ...signals.filter(({ meaning }) => meaning === "failed"),
+    ...readErrors(status),
+    ...readGenerationLag(rollout),
+  ];
 }
 
 /**
@@ -181,9 +195,9 @@ function versionAt(object: JsonObject, key: string): string {
 }
 
 /** Fields for an id that an external system assigns when it accepts the object. */
-const IDENTIFIER = /(?:^id|^arn|Id|ID|Arn|ARN)$/;
+const IDENTIFIER = /(?:^id|^uid|^arn|Id|ID|Arn|ARN)$/;
 const DESCRIPTIVE_FIELD =
-  /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Update|Applied)\w*)$/;
+  /(?:^name|^url|Name|URL|Url|[Hh]ash|[Cc]hecksum|^last(?:Sync|Resync|Update|Applied)\w*)$/;
 
 /**
  * Whether a status without signals, such as one with only an id, shows that the operator has
@@ -192,6 +206,9 @@ const DESCRIPTIVE_FIELD =
 function isReconciledWithoutSignals({ object, facts: { statusSchema } }: RolloutStatus): boolean {
   const status = objectAt(object, "status") ?? {};
   if (reportsOnlyVersion(status)) return true;
+  if (isTaskKind(idOf(object).kind) ? hasFinishedAllParts(status) : hasRunOnSchedule(status)) {
+    return true;
+  }
   const keys = Object.keys(status);
   const isFilledIn = Object.values(status).every(
     (value) =>
@@ -204,6 +221,20 @@ function isReconciledWithoutSignals({ object, facts: { statusSchema } }: Rollout
       ? isRecordKind(idOf(object).kind)
       : statusSchema.fields.every(isIdentityField);
   return isStatusFinal && isFilledIn && keys.every(isIdentityField) && keys.some(provesReconcile);
+}
+
+const LAST_RUN_KEY = /^last(?:Execution|Run|Schedule|Scheduled)Time$/;
+
+/** Like a CronJob, an object that has run on its schedule has nothing to wait for. */
+function hasRunOnSchedule(status: JsonObject): boolean {
+  return Object.keys(status).some((key) => LAST_RUN_KEY.test(key) && textAt(status, key));
+}
+
+/** Whether a task has ended, and lists its parts only as finished: none as failed or in progress. */
+function hasFinishedAllParts(status: JsonObject): boolean {
+  const hasEnded = ["finishTime", "completionTime"].some((key) => textAt(status, key));
+  const lists = Object.keys(status).filter((key) => listAt(status, key).length > 0);
+  return hasEnded && lists.length > 0 && lists.every((key) => meaningOf(key) === "ready");
 }
 
 /**

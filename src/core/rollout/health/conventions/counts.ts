@@ -7,6 +7,7 @@ import {
   type PathSegment,
 } from "../../../model/object/json.ts";
 import type { RolloutStatus } from "../../rollout-status.ts";
+import { specReplicasOf } from "../../status-fields.ts";
 import { hasReadyCondition } from "./conditions.ts";
 import { statusPath, unexpectedTypeSignal } from "./fields.ts";
 import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
@@ -70,12 +71,6 @@ export function readCountsOfComponent(
   return compareCounts(counts, parentPath, specReplicas);
 }
 
-function specReplicasOf(object: JsonObject): number | undefined {
-  return ["replicas", "instances", "replicaCount"]
-    .map((key) => numberAt(object, "spec", key))
-    .find((count) => count !== undefined);
-}
-
 function compareCounts(
   parent: JsonObject,
   parentPath: readonly PathSegment[],
@@ -100,7 +95,8 @@ function compareCounts(
     if (expected === undefined) return [];
     const message = `${path} is ${actual} of ${expected}`;
     if (actual < expected) return [{ meaning: "waiting", message }];
-    return role === "ready" ? [{ meaning: "ready", message }] : [];
+    const countsReadyOnes = role === "ready" || wordsOf(key).includes("ready");
+    return countsReadyOnes ? [{ meaning: "ready", message }] : [];
   });
 }
 

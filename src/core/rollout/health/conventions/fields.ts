@@ -24,7 +24,8 @@ import {
 /** The status keys that usually hold the state of the whole object. */
 export const MAIN_STATE_KEYS = ["phase", "stage", "state", "status", "health", "healthStatus"];
 /** Further keys that hold a state, such as `updateStatus` or `currentState`. */
-const OTHER_STATE_KEY = /(?:Phase|State|Status|Health|_state|_status|^condition|^outcome|^result)$/;
+const OTHER_STATE_KEY =
+  /(?:Phase|State|Status|Health|Result|_state|_status|^compliant|^condition|^outcome|^result)$/;
 /**
  * Fields about past or desired state. The last operation, reconciliation, sync or error still
  * counts as current.
@@ -157,7 +158,8 @@ export function unexpectedTypeSignal(...steps: readonly PathSegment[]): Signal {
 }
 
 /** Flags that must be true even if the condition `Ready` is. */
-const REQUIRED_FLAG = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
+const REQUIRED_FLAG =
+  /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid|pass|passed)$/;
 /** Flags that may be false on a healthy object, for example while it is idle. */
 const OPTIONAL_FLAG = /^(?:is)?(?:active|running)$/i;
 /**

@@ -31,7 +31,7 @@ const WAITING_WORDS = wordSet(`
  * `Upgrading` or `ReplacingNodes`, means work in progress.
  */
 const STEADY_WORDS = wordSet(`
-  accepting alerting binding listening logging monitoring networking routing running serving tracing warning watching`);
+  accepting alerting binding listening logging missing monitoring networking routing running serving tracing warning watching`);
 
 /** Words that mean work in progress. */
 const BUSY_WORDS = wordSet(`
@@ -52,7 +52,7 @@ const RUNNING_WORDS = wordSet("accepted active admitted running");
 
 /** Words that mean ready, except for a kind that runs to completion. */
 const READY_WORDS = wordSet(`
-  alive attached balanced bound configured connected deployed enabled enforced established formed functional good green
+  alive attached balanced bound compliant configured connected deployed discoverable enabled enforced established formed functional good green
   healthy injected installed insync issued joined listening live loaded met normal online operational programmed propagated
   provided provisioned published reachable reconciled registered resolved satisfied serving stable synced synchronized
   updated upgraded uptodate valid verified`);
@@ -202,7 +202,7 @@ const TASK_KIND =
   /(?<!Cron|Scheduled)(?:Backup|Benchmark|Build|Execution|Experiment|Job|JobSet|Migration|Operation|OpsRequest|Promotion|Restore|Run|Snapshot|Task|Test|Workflow)$/;
 
 const RECORD_KIND =
-  /(?:Account|ACL|Acl|Alert|Binding|Bucket|Credentials?|Dashboard|Entry|Folder|Grant|Group|Index|Key|Mapping|Permission|Policy|Queue|Record|Role|Route|Rule|Schema|Secret|Subscription|Team|Template|Token|Topic|User|Zone)$/;
+  /(?:Account|ACL|Acl|Alert|Binding|Bucket|Credentials?|Dashboard|Data[Ss]ource|Entry|Folder|Grant|Group|Index|Key|Mapping|Permission|Policy|Queue|Record|Role|Route|Rule|Schema|Secret|Subscription|Team|Template|Token|Topic|User|Zone)$/;
 /** Kinds for groups of machines. They match `RECORD_KIND`, but do start workloads. */
 const MACHINE_GROUP_KIND = /(?:Instance|Node|Pod|Replication|Scaling|Server|Worker)Group$/;
 

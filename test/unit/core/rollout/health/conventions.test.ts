@@ -29,7 +29,7 @@ test.each(
 // that are wrongly ready, unhealthy, wrongly held, healthy, reported as failed, and labelled as
 // failed. If you tune a rule on the held-out sample, collect a new sample to measure it.
 test.each([
-  ["tuning", readStateFolder("operators"), [1, 334, 11, 166, 66, 123]],
+  ["tuning", readStateFolder("operators"), [1, 334, 10, 166, 66, 123]],
   ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
 ])(
   "in the %s sample, under 5 in 100 unhealthy states open a gate and under 15 in 100 healthy ones hold it",
