@@ -3,6 +3,7 @@ import {
   type ClusterErrorCode,
   isWebhookFailure,
 } from "../../../core/model/base/errors.ts";
+import { maskCredentials } from "../../../core/model/base/masking.ts";
 import { cutAt } from "../../../core/model/base/text.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { ApiResponse } from "./client.ts";
@@ -26,6 +27,8 @@ interface Cause {
 }
 
 const MESSAGE_LENGTH_MAX = 400;
+const LATER_LINES_LENGTH_MAX = 500;
+const LINES_READ_MAX = 200;
 const CAUSE_LENGTH_MAX = 160;
 /** Starts a list of strict decoding errors, one per line. */
 const STRICT_ERRORS_HEADER = /^errors:\s*\n/;
@@ -175,11 +178,11 @@ function describeError(
   }
   const message = messageOf(response.body);
   const causes = causesOf(response.body).filter(({ field }) => field !== "" && field !== "[]");
-  const text =
-    response.status === 422 && causes.length > 0
-      ? joinCauses(causes)
-      : message.replace(TYPED_PATCH_ERROR, "");
-  return truncateLine(text || `the server returned HTTP ${response.status}`);
+  if (response.status === 422 && causes.length > 0) {
+    return truncateWords(joinCauses(causes), MESSAGE_LENGTH_MAX + LATER_LINES_LENGTH_MAX);
+  }
+  const text = shortenMessage(message.replace(TYPED_PATCH_ERROR, ""));
+  return text || `the server returned HTTP ${response.status}`;
 }
 
 function joinCauses(causes: readonly Cause[]): string {
@@ -238,9 +241,16 @@ function messageOf(body: JsonObject): string {
  */
 function shortenCause(message: string): string {
   const line = firstLine(message);
-  if (line.length <= CAUSE_LENGTH_MAX) return line;
   const parts = line.split(": ");
-  return truncateLine(parts.length < 3 ? line : `${parts[0]}: ${parts.at(-1)}`);
+  const keepsValue = line.length <= CAUSE_LENGTH_MAX || parts.length < 3;
+  const start = truncateLine(keepsValue ? line : `${parts[0]}: ${parts.at(-1)}`);
+  return `${start} ${joinLaterLines(message)}`.trim();
+}
+
+/** Puts a message on one line of bounded length. */
+function shortenMessage(message: string): string {
+  if (STRICT_ERRORS_HEADER.test(message)) return truncateLine(joinStrictErrors(message));
+  return `${truncateLine(firstLine(message))} ${joinLaterLines(message)}`.trim();
 }
 
 /** Joins strict decoding errors, which come one per line. */
@@ -252,9 +262,32 @@ function joinStrictErrors(message: string): string {
   return lines.slice(1).join("; ");
 }
 
-/** Reduces a message to one short line, because some validations append a whole diff. */
-function truncateLine(text: string): string {
-  const line = STRICT_ERRORS_HEADER.test(text) ? joinStrictErrors(text) : firstLine(text);
+/** Go's `cmp.Diff` is usually announced like this: `(-old +new)`. */
+const DIFF_LEGEND = /\(-\w+,? \+\w+\)/;
+
+/** The start of a unified diff, of a Go value that `cmp.Diff` prints, or of a PEM block. */
+const DUMP_START = /^(?:@@ |---|[-+](?::|\s{2}|\t)|&?[\w.*[\]]*[{(]$)/;
+
+/**
+ * The lines after the first, where RBAC lists the missing rights and policy engines their rules. It
+ * ends before a diff, which is long and repeats the object's values.
+ */
+function joinLaterLines(message: string): string {
+  const lines = message.split("\n", LINES_READ_MAX).map((line) => line.trim());
+  const end = lines.findIndex(
+    (line, index) =>
+      index > 0 && (DUMP_START.test(line) || DIFF_LEGEND.test(lines[index - 1] ?? "")),
+  );
+  const kept = lines.slice(1, end === -1 ? undefined : end).filter((line) => line !== "");
+  return truncateWords(maskCredentials(kept.join(" ")), LATER_LINES_LENGTH_MAX);
+}
+
+/** Cuts between words, because a part of a secret value would not be recognized and masked. */
+function truncateWords(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? cutAt(text, text.lastIndexOf(" ", lengthMax) + 1) : text;
+}
+
+function truncateLine(line: string): string {
   return line.length > MESSAGE_LENGTH_MAX ? cutAt(line, MESSAGE_LENGTH_MAX) : line;
 }
 

@@ -177,6 +177,12 @@ function encodingsOf(value: string): readonly string[] {
     base64Of(value).replace(/.=+$/, ""),
     encodeURIComponent(value.replaceAll(/\p{Cs}/gu, "")),
     JSON.stringify(value).slice(1, -1),
+    // A server's message is put on one line like this.
+    value
+      .split("\n")
+      .map((line) => line.trim())
+      .filter((line) => line !== "")
+      .join(" "),
   ];
 }
 
