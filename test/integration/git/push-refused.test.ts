@@ -50,6 +50,21 @@ const RULES = [
     "set reports.author to a committer that the server accepts",
   ],
   [
+    "GitLab's rule for branch names",
+    "GitLab: Branch name 'lockstep/demo/shop' does not follow the pattern '^(feature|unsigned)/'",
+    "allow Lockstep's branches, by default lockstep/…, in the server's pattern for branch names",
+  ],
+  [
+    "GitLab's rule for messages",
+    "GitLab: Commit message does not follow the pattern 'SHOP-[0-9]+'",
+    "add a line that matches the pattern with reports.trailers",
+  ],
+  [
+    "GitLab's rule against words in messages",
+    "GitLab: Commit message contains the forbidden pattern 'drift'",
+    "change the server's pattern so that it allows Lockstep's commit messages",
+  ],
+  [
     "Gitea's protected branch",
     "Gitea: Not allowed to push to protected branch lockstep/demo/shop",
     "allow the account to push to that branch",

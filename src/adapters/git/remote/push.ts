@@ -113,6 +113,21 @@ function invalidResponseError(url: string): SourceError {
 
 /** Advice for the user, chosen by the server's rejection message. The first match wins. */
 const ADVICE_BY_REJECTION: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
+  // GitLab's push rules come first, because their messages quote a pattern that may contain any word.
+  // https://docs.gitlab.com/user/project/repository/push_rules/
+  {
+    pattern: /branch name\b.*\bdoes not follow the pattern/i,
+    advice:
+      "allow Lockstep's branches, by default lockstep/…, in the server's pattern for branch names",
+  },
+  {
+    pattern: /commit message does not follow the pattern/i,
+    advice: "add a line that matches the pattern with reports.trailers",
+  },
+  {
+    pattern: /commit message contains the forbidden pattern/i,
+    advice: "change the server's pattern so that it allows Lockstep's commit messages",
+  },
   {
     // GitHub's messages: https://github.com/peter-evans/create-pull-request/issues/1234 and
     // https://github.com/oxyplot/oxyplot/pull/1430
