@@ -105,10 +105,14 @@ function withPathsBelow(path: FieldPath, set: FieldSet): readonly FieldPath[] {
   return [path, ...below.map((each) => [...path, ...each])];
 }
 
-/** Update strategies that forbid `rollingUpdate`, which the API server sets by default. */
-const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: string }> = new Map([
-  ["Deployment.apps", { field: "strategy", type: "Recreate" }],
-  ["StatefulSet.apps", { field: "updateStrategy", type: "OnDelete" }],
+/** Update strategies that forbid or ignore `rollingUpdate`, which the API server sets by default. */
+const STRATEGIES: ReadonlyMap<
+  string,
+  { readonly field: string; readonly types: readonly string[] }
+> = new Map([
+  ["Deployment.apps", { field: "strategy", types: ["Recreate"] }],
+  ["DaemonSet.apps", { field: "updateStrategy", types: ["OnDelete"] }],
+  ["StatefulSet.apps", { field: "updateStrategy", types: ["OnDelete", "Recreate"] }],
 ]);
 
 /**
@@ -123,22 +127,7 @@ export function findBlockingDefaults(
   desired: JsonObject,
   removed: FieldSet,
 ): FieldSet {
-  const family = workloadFamilyOf(live);
-  if (family === undefined || family === "Pod" || family === "Job") return EMPTY_SET;
-  const podSpecPath = [
-    ...(family === "CronJob" ? ["spec", "jobTemplate"] : []),
-    "spec",
-    "template",
-    "spec",
-  ];
-  // The API server refills an empty `serviceAccountName` from its deprecated alias
-  // `serviceAccount`, so the alias must be removed too.
-  const dropsServiceAccount = hasPath(removed, fieldPath([...podSpecPath, "serviceAccountName"]));
-  const candidates = [
-    ...findStrategyDefaults(desired),
-    ...findVolumeDefaults(desired, podSpecPath),
-    ...(dropsServiceAccount ? [fieldPath([...podSpecPath, "serviceAccount"])] : []),
-  ];
+  const candidates = [...findWorkloadDefaults(desired, removed), ...findServiceDefaults(desired)];
   return fieldSetOf(
     candidates.flatMap((path) => {
       const liveValue = valueIn(live, path);
@@ -149,9 +138,35 @@ export function findBlockingDefaults(
   );
 }
 
+/** The API server clears a Service's other defaults itself when its type changes. */
+function findServiceDefaults(desired: JsonObject): readonly FieldPath[] {
+  return kindKey(idOf(desired)) === "Service" && textAt(desired, "spec", "type") === "ExternalName"
+    ? [fieldPath(["spec", "internalTrafficPolicy"])]
+    : [];
+}
+
+function findWorkloadDefaults(desired: JsonObject, removed: FieldSet): readonly FieldPath[] {
+  const family = workloadFamilyOf(desired);
+  if (family === undefined || family === "Pod" || family === "Job") return [];
+  const podSpecPath = [
+    ...(family === "CronJob" ? ["spec", "jobTemplate"] : []),
+    "spec",
+    "template",
+    "spec",
+  ];
+  // The API server refills an empty `serviceAccountName` from its deprecated alias
+  // `serviceAccount`, so the alias must be removed too.
+  const dropsServiceAccount = hasPath(removed, fieldPath([...podSpecPath, "serviceAccountName"]));
+  return [
+    ...findStrategyDefaults(desired),
+    ...findVolumeDefaults(desired, podSpecPath),
+    ...(dropsServiceAccount ? [fieldPath([...podSpecPath, "serviceAccount"])] : []),
+  ];
+}
+
 function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
   const strategy = STRATEGIES.get(kindKey(idOf(desired)));
-  return strategy !== undefined && textAt(desired, "spec", strategy.field, "type") === strategy.type
+  return strategy?.types.includes(textAt(desired, "spec", strategy.field, "type") ?? "")
     ? [fieldPath(["spec", strategy.field, "rollingUpdate"])]
     : [];
 }

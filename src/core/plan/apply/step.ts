@@ -214,7 +214,8 @@ function findDroppedIgnoredPaths(
 
 /**
  * Other managers' paths that Git's change may remove: those that Lockstep last applied, and those
- * that a controller added to a section that Git now drops.
+ * that a controller added to a section that Git now drops. The previous deploy tool owns the
+ * defaults in such a section, so its paths count too.
  */
 function findForeignOwnedPaths(
   { lastApplied, wanted, manifest: { id } }: ObjectState,
@@ -234,8 +235,9 @@ function findForeignOwnedPaths(
       (path) =>
         isInDroppedSection(path, lastAppliedBody, wanted.created) &&
         !isPreserved(path) &&
-        inferAllowance(entry, path, { object: { live, git: lastAppliedBody }, rules }) !==
-          undefined,
+        (isDeployTool(entry) ||
+          inferAllowance(entry, path, { object: { live, git: lastAppliedBody }, rules }) !==
+            undefined),
     ),
   );
   return unionAll([

@@ -30,7 +30,10 @@ export interface UnreplacedPods {
  */
 export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | undefined {
   const { object } = rollout;
-  const isOnDelete = textAt(object, "spec", "updateStrategy", "type") === "OnDelete";
+  const strategy = textAt(object, "spec", "updateStrategy", "type");
+  // The controller deletes all old pods, whether they are ready or not.
+  if (strategy === "Recreate") return undefined;
+  const isOnDelete = strategy === "OnDelete";
   const family = workloadFamilyOf(object);
   const isOrdered =
     family === "StatefulSet" && textAt(object, "spec", "podManagementPolicy") !== "Parallel";

@@ -36,6 +36,13 @@ test.each([
     "ApplyingChanges",
     undefined,
   ],
+  [
+    "StatefulSet",
+    "updateStrategy: {type: Recreate}",
+    "ready unready",
+    "ApplyingChanges",
+    undefined,
+  ],
   ["StatefulSet", ON_DELETE, "ready ready", "ApplyingChanges", "db-1"],
   ["StatefulSet", ON_DELETE, "crashing ready", "ApplyingChanges", "db-0"],
   ["DaemonSet", ON_DELETE, "ready", "ApplyingChanges", "db-0"],
