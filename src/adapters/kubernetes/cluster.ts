@@ -38,6 +38,7 @@ import {
   resourcePath,
   selectionQuery,
 } from "./resources/paths.ts";
+import { sendManifest } from "./resources/rejected-nulls.ts";
 import { shareEqualParts } from "./watch/cached-object.ts";
 import { InformerPool } from "./watch/informer-pool.ts";
 
@@ -192,13 +193,20 @@ export class KubernetesCluster implements ClusterPort {
 
   async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyResult> {
     const query = `${this.#managerQuery}&force=true&${STRICT_VALIDATION_QUERY}${isDryRun ? DRY_RUN_QUERY : ""}`;
-    const response = await this.#write(ref, {
+    const path = `${pathOf(await this.#kindOf(ref), ref)}?${query}`;
+    const request = {
       method: "PATCH",
-      path: `${pathOf(await this.#kindOf(ref), ref)}?${query}`,
-      body,
+      path,
       contentType: "application/apply-patch+yaml",
       mayWrite,
+    } as const;
+    const response = await sendManifest(body, {
+      send: async (manifest) => this.#send(ref, { ...request, body: manifest }),
+      patch: isDryRun
+        ? undefined
+        : async (operations) => this.#sendPatch(ref, operations, mayWrite),
     });
+    this.#throwOnError(ref, response);
     if (!isDryRun && changesDiscovery(ref.id)) this.#invalidateDiscovery(ref.id.name);
     const deduplicatedObject = once(() => {
       const object = shareEqualParts(response.body, this.#lastApplyResults.get(ref.id.kind));
@@ -223,13 +231,9 @@ export class KubernetesCluster implements ClusterPort {
 
   async patchMetadata(request: Parameters<ClusterPort["patchMetadata"]>[0]): Promise<JsonObject> {
     const { ref, patch, mayWrite } = request;
-    const response = await this.#write(ref, {
-      method: "PATCH",
-      path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#managerQuery}`,
-      body: patch.map((operation) => ({ ...operation })),
-      contentType: "application/json-patch+json",
-      mayWrite,
-    });
+    const operations = patch.map((operation) => ({ ...operation }));
+    const response = await this.#sendPatch(ref, operations, mayWrite);
+    this.#throwOnError(ref, response);
     return response.body;
   }
 
@@ -303,17 +307,37 @@ export class KubernetesCluster implements ClusterPort {
   async #create({ ref, body, mayWrite }: CreateRequest, extraQuery: string): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
     const query = `${this.#managerQuery}&${STRICT_VALIDATION_QUERY}${extraQuery}`;
-    const request = { method: "POST", path: `${path}?${query}`, body, mayWrite } as const;
-    return (await this.#write(ref, request)).body;
+    const request = { method: "POST", path: `${path}?${query}`, mayWrite } as const;
+    const response = await sendManifest(body, {
+      send: async (manifest) => this.#send(ref, { ...request, body: manifest }),
+    });
+    this.#throwOnError(ref, response);
+    return response.body;
   }
 
-  async #write(ref: ObjectRef, request: ApiRequest): Promise<ApiResponse> {
+  async #sendPatch(
+    ref: ObjectRef,
+    operations: readonly JsonObject[],
+    mayWrite: ApiRequest["mayWrite"],
+  ): Promise<ApiResponse> {
+    return this.#send(ref, {
+      method: "PATCH",
+      path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#managerQuery}`,
+      body: operations,
+      contentType: "application/json-patch+json",
+      mayWrite,
+    });
+  }
+
+  async #send(ref: ObjectRef, request: ApiRequest): Promise<ApiResponse> {
     const response = await this.#client.send(request);
-    if (response.status < 400) {
-      const isDryRun = request.path.includes("dryRun=");
-      if (!isDryRun) this.#informers.recordWrite(ref.id.kind, response.body);
-      return response;
-    }
+    const isStored = response.status < 400 && !request.path.includes("dryRun=");
+    if (isStored) this.#informers.recordWrite(ref.id.kind, response.body);
+    return response;
+  }
+
+  #throwOnError(ref: ObjectRef, response: ApiResponse): void {
+    if (response.status < 400) return;
     const apiError = apiErrorOf(response, ref);
     if (apiError.code === "unknown-kind") this.#invalidateDiscovery();
     throw apiError;

@@ -259,7 +259,7 @@ export function createSetup(
       cluster: scopedClusterOf(each, false),
       agentCluster: options.ports.cluster,
     }),
-    rules: compileRules(stack, latestConfig, ids),
+    rules: compileRules(stack, latestConfig, ids, config.cluster),
     idsOf,
     overlappingStacks: () =>
       stacks.current.all.filter((each) => each.name !== stack.name && mayOverlap(stack, each)),
@@ -308,6 +308,7 @@ function compileRules(
   stack: StackConfig,
   config: Pick<AgentConfig, "agent" | "stacks">,
   ids: Pick<StackIds, "applySetId" | "earlierApplySetIds">,
+  cluster: AgentConfig["cluster"],
 ): StackSetup["rules"] {
   const { agent } = config;
   return {
@@ -336,6 +337,11 @@ function compileRules(
     health: new StackHealthRules(stack.health, stack.parent?.argocd?.healthScripts),
     autoscalers: stack.ownership.autoscalers,
     isForced: stack.apply.force,
+    writer: {
+      agentNamespace: agent.namespace,
+      isInCluster: cluster.connect === "in-cluster",
+      account: stack.serviceAccount,
+    },
     selfHeals: stack.apply.selfHeal,
     ...(stack.onFailure?.deletePods === true && { deletesStuckPods: true }),
     neverRecreate: stack.apply.neverRecreate,

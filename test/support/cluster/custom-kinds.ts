@@ -7,25 +7,26 @@ import { admin } from "./real-cluster.ts";
 /** Builds a manifest of a custom kind. */
 type ResourceBuilder = (name: string, spec: JsonObject, metadata?: JsonObject) => JsonObject;
 
+const ANY_OBJECT: JsonObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+
 /** An API group that no other test uses. */
 export function freshGroup(): string {
   return `g${randomBytes(4).toString("hex")}.example.org`;
 }
 
 /**
- * Installs the CRD of a namespaced kind with any spec, unless it exists. Its status, if any, has
+ * Installs the CRD of a namespaced kind, by default with any spec, unless it exists. Its status, if any, has
  * only conditions.
  */
 export async function serveKind(
   kind: string,
   group: string,
-  { hasStatus = false } = {},
+  { hasStatus = false, spec: specSchema = ANY_OBJECT } = {},
 ): Promise<ResourceBuilder> {
   const plural = `${kind.toLowerCase()}s`;
-  const anyObject = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
   const status = {
     type: "object",
-    properties: { conditions: { type: "array", items: anyObject } },
+    properties: { conditions: { type: "array", items: ANY_OBJECT } },
   };
   const version = {
     name: "v1alpha1",
@@ -35,7 +36,7 @@ export async function serveKind(
     schema: {
       openAPIV3Schema: {
         type: "object",
-        properties: hasStatus ? { spec: anyObject, status } : { spec: anyObject },
+        properties: hasStatus ? { spec: specSchema, status } : { spec: specSchema },
       },
     },
   };

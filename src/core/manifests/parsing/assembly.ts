@@ -87,11 +87,7 @@ export function assembleManifests(
     profile.repeatedObjects === "last-wins"
       ? withoutOverridden(definitions, options.isChartLast === true)
       : { manifests: definitions, warnings: [] };
-  const itemResults = winners.manifests.map((manifest) =>
-    profile.repeatedItems === "last-wins"
-      ? withoutRepeatedItems(manifest)
-      : { manifest, warnings: [] },
-  );
+  const itemResults = winners.manifests.map(withoutRepeatedItems);
   const { manifests, skipped, deleteHooks, ...hookIssues } = expandHooks(
     itemResults.map(({ manifest }) => manifest),
     profile,

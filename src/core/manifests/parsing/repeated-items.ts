@@ -1,6 +1,7 @@
 import { pathText, quoted } from "../../model/base/text.ts";
 import {
   isJsonEqual,
+  isJsonList,
   isJsonObject,
   type Json,
   listAt,
@@ -12,10 +13,12 @@ import { objectKey } from "../../model/object/object-id.ts";
 import { setField } from "../inputs/generated/generated-fields.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
 
-/** A list whose items the server identifies by these keys. */
+/** A list whose items the server identifies by these keys. Without keys, it is a set of strings. */
 interface KeyedList {
   readonly path: readonly string[];
   readonly keys: readonly string[];
+  /** Two items with the same keys mean the same as one that has the fields of both. */
+  readonly isAdditive?: true;
 }
 
 const LISTS_OF_CONTAINERS: readonly KeyedList[] = [
@@ -27,21 +30,23 @@ const LISTS_IN_POD_SPEC: readonly KeyedList[] = [
   ...LISTS_OF_CONTAINERS,
   { path: ["volumes"], keys: ["name"] },
   { path: ["imagePullSecrets"], keys: ["name"] },
-  { path: ["hostAliases"], keys: ["ip"] },
+  { path: ["hostAliases"], keys: ["ip"], isAdditive: true },
   { path: ["resourceClaims"], keys: ["name"] },
   { path: ["schedulingGates"], keys: ["name"] },
   { path: ["topologySpreadConstraints"], keys: ["topologyKey", "whenUnsatisfiable"] },
 ];
 const LISTS_IN_CONTAINER: readonly KeyedList[] = [
   { path: ["env"], keys: ["name"] },
-  { path: ["ports"], keys: ["containerPort", "protocol"] },
+  { path: ["ports"], keys: ["containerPort", "protocol"], isAdditive: true },
   { path: ["volumeMounts"], keys: ["mountPath"] },
   { path: ["volumeDevices"], keys: ["devicePath"] },
   { path: ["resources", "claims"], keys: ["name"] },
 ];
-const LISTS_IN_SERVICE: readonly KeyedList[] = [
-  { path: ["spec", "ports"], keys: ["port", "protocol"] },
-];
+const FINALIZERS: KeyedList = { path: ["metadata", "finalizers"], keys: [] };
+const LISTS_BY_KIND: ReadonlyMap<string, readonly KeyedList[]> = new Map([
+  ["/Service", [{ path: ["spec", "ports"], keys: ["port", "protocol"] }]],
+  ["/ServiceAccount", [{ path: ["secrets"], keys: ["name"] }]],
+]);
 
 /** The defaults of list keys that an item may omit. */
 const KEY_DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
@@ -60,25 +65,25 @@ const POD_SPEC_PATHS: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 /** A keyed list of one object. */
-interface FoundList {
+interface FoundList extends Omit<KeyedList, "path"> {
   readonly steps: readonly PathSegment[];
-  readonly keys: readonly string[];
   readonly items: readonly Json[];
 }
 
-/** The keyed lists of pods, pod templates and Services. */
+/** The keyed lists of an object, and of its pod spec. */
 function findKeyedLists({ id, body }: Manifest): readonly FoundList[] {
   function listsAt(base: readonly PathSegment[], lists: readonly KeyedList[]): FoundList[] {
-    return lists.map(({ path, keys }) => {
+    return lists.map(({ path, ...list }) => {
       const steps = [...base, ...path];
-      return { steps, keys, items: listAt(body, ...steps) };
+      return { ...list, steps, items: listAt(body, ...steps) };
     });
   }
   const groupAndKind = `${id.group}/${id.kind}`;
-  if (groupAndKind === "/Service") return listsAt([], LISTS_IN_SERVICE);
+  const ownLists = listsAt([], [FINALIZERS, ...(LISTS_BY_KIND.get(groupAndKind) ?? [])]);
   const podSpecPath = POD_SPEC_PATHS.get(groupAndKind);
-  if (podSpecPath === undefined) return [];
+  if (podSpecPath === undefined) return ownLists;
   return [
+    ...ownLists,
     ...listsAt(podSpecPath, LISTS_IN_POD_SPEC),
     ...listsAt(podSpecPath, LISTS_OF_CONTAINERS).flatMap(({ steps, items }) =>
       items.flatMap((_, index) => listsAt([...steps, index], LISTS_IN_CONTAINER)),
@@ -125,16 +130,43 @@ export function withoutRepeatedItems(manifest: Manifest): {
     const kept = distinct.filter(
       (item, index) => distinct.findIndex((each) => isJsonEqual(each, item)) === index,
     );
-    body = setField(body, steps, kept);
+    body = setField(body, steps, list.isAdditive ? withMergedItems(kept, list.keys) : kept);
+    const outcome = list.isAdditive ? "they are merged" : "the last one is used";
     warnings.push(
       ...repeats.map((text) => ({
         where: formatLocation(location),
-        what: `${objectKey(id)}: ${text}; the last one is used`,
+        what: `${objectKey(id)}: ${text}; ${outcome}`,
         topic: "has a list item twice",
       })),
     );
   }
   return { manifest: warnings.length === 0 ? manifest : { ...manifest, body }, warnings };
+}
+
+/** Merges each item into an earlier one with the same keys, unless they set a field differently. */
+function withMergedItems(items: readonly Json[], keys: readonly string[]): readonly Json[] {
+  const merged: Json[] = [];
+  for (const item of items) {
+    const [identity] = describeItemKeys(item, keys);
+    const index = merged.findIndex((each) => describeItemKeys(each, keys)[0] === identity);
+    const union = identity === undefined ? undefined : unionOf(merged[index], item);
+    if (union === undefined) merged.push(item);
+    else merged[index] = union;
+  }
+  return merged;
+}
+
+function unionOf(first: Json | undefined, second: Json): Json | undefined {
+  if (!isJsonObject(first) || !isJsonObject(second)) return undefined;
+  const union = new Map(Object.entries(first));
+  for (const [name, value] of Object.entries(second)) {
+    const earlier = union.get(name) ?? null;
+    if (earlier === null) union.set(name, value);
+    else if (isJsonList(earlier) && isJsonList(value)) {
+      union.set(name, [...new Set([...earlier, ...value])]);
+    } else if (value !== null && !isJsonEqual(earlier, value)) return undefined;
+  }
+  return Object.fromEntries(union);
 }
 
 /** Drops each variable that a later one sets again, unless `$(NAME)` reads it before that. */
@@ -154,6 +186,7 @@ function withoutOverriddenVariables(items: readonly Json[]): readonly Json[] {
  * to validate.
  */
 function describeItemKeys(item: Json, keys: readonly string[]): readonly string[] {
+  if (keys.length === 0) return typeof item === "string" ? [quoted(item)] : [];
   if (!isJsonObject(item)) return [];
   const values = keys.map((key) => valueAt(item, key) ?? KEY_DEFAULTS.get(key));
   if (!values.every(isStringOrNumber)) return [];

@@ -21,6 +21,7 @@ import {
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import { findDeleteProtection, isProtectedKind } from "../policy/keep.ts";
 import { canKeepPods, deleteKeepingPodsCommand } from "../statefulsets/claims.ts";
+import { isSafeRoleChange } from "./role-change.ts";
 
 /**
  * Whether the object may be deleted and recreated if its update changes an immutable field. A
@@ -32,6 +33,7 @@ export function mayRecreate(item: ObjectState, write: CandidateWrite, rules: Sta
     item.live !== undefined &&
     (rules.isForced === true ||
       hasForceMark(item.manifest.body, rules.profile) ||
+      isSafeRoleChange(item.live, item.manifest.body, rules.writer) ||
       annotationOf(item.manifest.body, CONTROL_KEYS.recreate) === "allowed") &&
     findProtection(item, rules) === undefined
   );

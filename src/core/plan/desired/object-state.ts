@@ -66,6 +66,7 @@ import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
 import { withRaisedTtl } from "./job-ttl.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
+import { withApplicableBodies } from "./unset-fields.ts";
 
 /** What Lockstep last applied to the object. */
 export type LastApplied =
@@ -365,7 +366,8 @@ function buildDesiredObjects(
     of: Manifest,
     writers: readonly string[],
   ): DesiredObject {
-    const withPath = withSourcePath(withRaisedTtl(desired, of, live), of, snapshot);
+    const applicable = memos.call(withApplicableBodies, desired);
+    const withPath = withSourcePath(withRaisedTtl(applicable, of, live), of, snapshot);
     return withSharedMark(withDataWriters(withPath, writers), sharing?.isMarked === true);
   }
   const current = { rules, revision, digest, memos };

@@ -83,6 +83,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly autoscalers?: readonly AutoscalerEntry[] | undefined;
   /** `apply.force`: every object may be recreated, as with `lockstep.dev/recreate: allowed`. */
   readonly isForced?: boolean | undefined;
+  readonly writer?: Writer;
   /** `apply.selfHeal`. If `false`, drift is reported and not reverted. */
   readonly selfHeals?: boolean | undefined;
   /** `onFailure.deletePods`: a rollback deletes the pods that keep a StatefulSet from going back. */
@@ -125,6 +126,15 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
     /** `prune.allowKinds`: protected kinds, such as `PersistentVolumeClaim`, that may be pruned. */
     readonly unprotected: ReadonlySet<string>;
   };
+}
+
+/** What is known of the identity that a stack writes with. */
+export interface Writer {
+  readonly agentNamespace: string;
+  /** The agent uses a service account. A kubeconfig may name any user, in any group. */
+  readonly isInCluster: boolean;
+  /** The service account that the stack impersonates. */
+  readonly account: { readonly namespace: string; readonly name: string } | undefined;
 }
 
 /** A wait for a stack of `dependsOn`. */

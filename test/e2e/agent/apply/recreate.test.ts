@@ -43,6 +43,8 @@ interface Row {
 
 const RBAC = "rbac.authorization.k8s.io";
 
+const TEAM = { apiGroup: RBAC, kind: "Group", name: "team" };
+
 const ROWS: readonly Row[] = [
   {
     what: "a Service that becomes headless",
@@ -78,10 +80,16 @@ const ROWS: readonly Row[] = [
     after: statefulSet("db", { serviceName: "data" }),
   },
   {
-    what: "a RoleBinding with a changed role",
+    what: "a RoleBinding with a changed role that may give Lockstep its rights",
     field: "roleRef",
-    before: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("view") }),
-    after: objectWithBody("RoleBinding", `${RBAC}/v1`, { roleRef: roleRef("edit") }),
+    before: objectWithBody("RoleBinding", `${RBAC}/v1`, {
+      roleRef: roleRef("view"),
+      subjects: [TEAM],
+    }),
+    after: objectWithBody("RoleBinding", `${RBAC}/v1`, {
+      roleRef: roleRef("edit"),
+      subjects: [TEAM],
+    }),
   },
   {
     what: "an immutable ConfigMap",

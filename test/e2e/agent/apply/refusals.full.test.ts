@@ -24,7 +24,7 @@ const DUPLICATE_ENV: JsonObject = deployment("web", {
         image: "web:1.0.0",
         env: [
           { name: "MODE", value: "fast" },
-          { name: "MODE", value: "slow" },
+          { name: "MODE", value: "$(MODE)er" },
         ],
       },
     ],
@@ -32,7 +32,7 @@ const DUPLICATE_ENV: JsonObject = deployment("web", {
 });
 
 describeReal("Refused manifests", () => {
-  test("a duplicate environment variable is reported with its location, and the commit is not applied", async () => {
+  test("an environment variable that extends itself is reported with its location, and the commit is not applied", async () => {
     const stack = await openTestStack();
     const goodCommit = await stack.commit(manifestFiles(configMapManifest("a", { mode: "fast" })));
     await stack.sync();

@@ -142,22 +142,21 @@ describe("assembleManifests, errors", () => {
 
   test.each([
     [
-      "{containers: [{name: c, env: [{name: A}, {name: B}, {name: A}, {name: A}]}]}",
+      "{containers: [{name: c, env: [{name: A}, {name: B}, {name: A, value: $(A)}]}]}",
       'spec.template.spec.containers[0].env: two items named "A"',
     ],
     ["{containers: [{name: c}, {name: c}]}", 'spec.template.spec.containers: two items named "c"'],
     [
-      "{initContainers: [{name: c, volumeMounts: [{mountPath: /x}, {mountPath: /x}]}]}",
+      "{initContainers: [{name: c, volumeMounts: [{mountPath: /x, name: a}, {mountPath: /x, name: b}]}]}",
       'spec.template.spec.initContainers[0].volumeMounts: two items with mountPath "/x"',
     ],
     [
-      "{containers: [{name: c, ports: [{containerPort: 80}, {containerPort: 80, protocol: TCP}]}]}",
+      "{containers: [{name: c, ports: [{containerPort: 80, name: a}, {containerPort: 80, protocol: TCP, name: b}]}]}",
       'spec.template.spec.containers[0].ports: two items with containerPort 80, protocol "TCP"',
     ],
-    ["{volumes: [{name: v}, {name: v}]}", 'spec.template.spec.volumes: two items named "v"'],
     [
-      "{imagePullSecrets: [{name: v}, {name: v}]}",
-      'spec.template.spec.imagePullSecrets: two items named "v"',
+      "{volumes: [{name: v}, {name: v, emptyDir: {}}]}",
+      'spec.template.spec.volumes: two items named "v"',
     ],
   ])("the pod spec %s gives the error %s", (podSpec, expected) => {
     expect(assembleAndFormat(deployment(podSpec))).toEqual([
@@ -181,17 +180,17 @@ describe("assembleManifests, errors", () => {
   test.each([
     [
       "kind: Service, apiVersion: v1",
-      "{ports: [{port: 80}, {port: 80}]}",
+      "{ports: [{port: 80}, {port: 80, name: b}]}",
       'Service/shop/x: spec.ports: two items with port 80, protocol "TCP"',
     ],
     [
       "kind: CronJob, apiVersion: batch/v1",
-      "{jobTemplate: {spec: {template: {spec: {volumes: [{name: v}, {name: v}]}}}}}",
+      "{jobTemplate: {spec: {template: {spec: {volumes: [{name: v}, {name: v, emptyDir: {}}]}}}}}",
       'CronJob.batch/shop/x: spec.jobTemplate.spec.template.spec.volumes: two items named "v"',
     ],
     [
       "kind: Pod, apiVersion: v1",
-      "{volumes: [{name: v}, {name: v}]}",
+      "{volumes: [{name: v}, {name: v, emptyDir: {}}]}",
       'Pod/shop/x: spec.volumes: two items named "v"',
     ],
   ])("duplicate list items are an error for %s", (type, spec, expected) => {

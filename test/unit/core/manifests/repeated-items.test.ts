@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { PROFILES } from "../../../../src/core/catalogue/profiles/profiles.ts";
 import { assembleManifests } from "../../../../src/core/manifests/parsing/assembly.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
@@ -12,7 +11,6 @@ function assembleContainer(container: JsonObject) {
     defaultNamespace: "shop",
     scopeOf: () => undefined,
     ownObjects: new Set(),
-    profile: PROFILES.Application,
   });
   if (!result.ok) return { errors: result.problems.map(({ what }) => what) };
   const { manifests, warnings } = result.value;
@@ -29,10 +27,16 @@ test.each([
   [env("A=1 B=2 A=3"), env("B=2 A=3")],
   [env("A=1 B=$(A) A=1"), env("A=1 B=$(A)")],
   [{ ports: [{ containerPort: 80 }, { containerPort: 80 }] }, { ports: [{ containerPort: 80 }] }],
-])("an Application's container with %j gets %j, and a warning", (written, applied) => {
+  [
+    { ports: [{ containerPort: 80 }, { containerPort: 80, name: "http" }] },
+    { ports: [{ containerPort: 80, name: "http" }] },
+  ],
+])("a container with %j gets %j, and a warning", (written, applied) => {
   expect(assembleContainer(written)).toMatchObject({
     container: applied,
-    warnings: [{ what: expect.stringMatching(/two items .*; the last one is used$/) }],
+    warnings: [
+      { what: expect.stringMatching(/two items .*; (?:the last one is used|they are merged)$/) },
+    ],
   });
 });
 

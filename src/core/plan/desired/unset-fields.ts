@@ -1,0 +1,93 @@
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  objectAt,
+  valueAt,
+} from "../../model/object/json.ts";
+import { isBuiltInKind, isCrd } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import type { DesiredObject } from "./desired-object.ts";
+
+/**
+ * Maps of built-in kinds whose keys the user chooses. There the API server stores a null as an empty
+ * value, so it counts.
+ * @see https://kubernetes.io/docs/reference/kubernetes-api/
+ */
+const FREE_FORM_MAPS: ReadonlySet<string> = new Set([
+  "labels",
+  "annotations",
+  "matchLabels",
+  "nodeSelector",
+  "selector",
+  "data",
+  "binaryData",
+  "parameters",
+  "options",
+  "volumeAttributes",
+  "limits",
+  "requests",
+  "hard",
+  "capacity",
+  "overhead",
+]);
+
+/** The API server replaces an empty text in these, after it has merged the apply by that text. */
+const REFILLED_FIELDS: ReadonlySet<string> = new Set(["protocol", "serviceAccountName"]);
+
+/** Removes the unset fields from what is sent. The hashes stay, because they are stored with the outcomes of Jobs. */
+export function withApplicableBodies(desired: DesiredObject): DesiredObject {
+  const body = withoutUnsetFields(desired.body);
+  const [created = body, expected = body] = [desired.created, desired.expected].map((each) =>
+    each === desired.body ? body : withoutUnsetFields(each),
+  );
+  const isUnchanged =
+    body === desired.body && created === desired.created && expected === desired.expected;
+  return isUnchanged ? desired : { ...desired, body, created, expected };
+}
+
+/**
+ * A built-in object without its keys that have no value. A client-side apply reads them as absent.
+ * A server-side apply would merge a null with the live map instead of removing that, and would tell
+ * a port with a null protocol from the live one. Only a schema can say what a null means in a custom
+ * resource or in a CRD's defaults, so those stay. Unchanged parts keep their identity.
+ */
+export function withoutUnsetFields(body: JsonObject): JsonObject {
+  return isBuiltInKind(body) && !isCrd(idOf(body)) ? pruneObject(body) : body;
+}
+
+function pruneObject(object: JsonObject): JsonObject {
+  let pruned = withoutNullLimits(object);
+  for (const [name, value] of Object.entries(pruned)) {
+    if (value === null || (value === "" && REFILLED_FIELDS.has(name))) {
+      const { [name]: _, ...rest } = pruned;
+      pruned = rest;
+    } else if (name === "imagePullSecrets" && isJsonList(value) && value.includes(null)) {
+      // No other keyed list is valid with an empty item.
+      pruned = { ...pruned, [name]: pruneValue(value.filter((item) => item !== null)) };
+    } else if (!FREE_FORM_MAPS.has(name)) {
+      const child = pruneValue(value);
+      if (child !== value) pruned = { ...pruned, [name]: child };
+    }
+  }
+  return pruned;
+}
+
+function pruneValue(value: Json): Json {
+  if (!isJsonList(value)) return isJsonObject(value) ? pruneObject(value) : value;
+  const items = value.map(pruneValue);
+  return items.every((item, index) => item === value[index]) ? value : items;
+}
+
+/** A null limit would be stored as zero, which the API server refuses beside a request. */
+function withoutNullLimits(resources: JsonObject): JsonObject {
+  const limits = objectAt(resources, "limits");
+  if (limits === undefined) return resources;
+  const kept = Object.entries(limits).filter(
+    ([name, limit]) => limit !== null || (valueAt(resources, "requests", name) ?? null) === null,
+  );
+  return kept.length === Object.keys(limits).length
+    ? resources
+    : { ...resources, limits: Object.fromEntries(kept) };
+}
