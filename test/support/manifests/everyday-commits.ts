@@ -5,8 +5,8 @@ interface Notes {
   readonly difference?: string;
   /** A take-over rewrites the list, and reports that once. */
   readonly hasRepeats?: true;
-  /** The other tools keep a default that no longer fits. */
-  readonly removesDefault?: true;
+  /** Why kubectl and Helm 3 end with another object. */
+  readonly endsOtherwise?: string;
 }
 
 /** Two versions of one object. The test adds the name. */
@@ -128,7 +128,7 @@ export const BUILT_IN_COMMITS: readonly EverydayCommit[] = [
     ["a port has two names", ports({ name: "a", containerPort: 80 }, { name: "b", containerPort: 80 }), ports({ name: "a", containerPort: 80 }, { name: "b", containerPort: 80 }), { difference: "A list item that is repeated with other content" }],
     ["resources become empty", LIMITS, { resources: {} }],
     ["quantities are numbers", LIMITS, { resources: { limits: { cpu: 0.5, memory: 1_000_000_000 } } }],
-    ["a limit becomes null", LIMITS, { resources: { limits: { cpu: null, memory: "1Gi" } } }],
+    ["a limit becomes null", LIMITS, { resources: { limits: { cpu: null, memory: "1Gi" } } }, { endsOtherwise: "They drop the limit, and an apply stores zero." }],
     ["a limit becomes null beside a request", LIMITS, { resources: { limits: { cpu: null }, requests: { cpu: "1" } } }],
     ["a container is renamed", {}, { name: "main" }],
     ["an unknown field has no value", { hostname: null }, { hostname: null, image: "web:1.1.0" }],
@@ -140,9 +140,9 @@ export const BUILT_IN_COMMITS: readonly EverydayCommit[] = [
     ["a volume goes from hostPath to emptyDir", volume({ hostPath: { path: "/data" } }), volume({ emptyDir: {} })],
     ["a volume gets its first source", volume({}), volume(CONFIG)],
     ["an emptyDir loses its settings", volume({ emptyDir: { medium: "Memory" } }), volume({ emptyDir: {} })],
-    ["the service account is removed", { serviceAccountName: "default" }, {}, { removesDefault: true }],
-    ["the service account becomes null", { serviceAccountName: "default" }, { serviceAccountName: null }, { removesDefault: true }],
-    ["the service account becomes empty", { serviceAccountName: "default" }, { serviceAccountName: "" }, { removesDefault: true }],
+    ["the service account is removed", { serviceAccountName: "default" }, {}, { endsOtherwise: "They keep a default that no longer fits." }],
+    ["the service account becomes null", { serviceAccountName: "default" }, { serviceAccountName: null }, { endsOtherwise: "They keep a default that no longer fits." }],
+    ["the service account becomes empty", { serviceAccountName: "default" }, { serviceAccountName: "" }, { endsOtherwise: "They keep a default that no longer fits." }],
     ["a pull secret has no name", { imagePullSecrets: [{ name: null }] }, { imagePullSecrets: [{ name: null }], hostname: "web" }],
     ["a pull secret is empty", { imagePullSecrets: [{}] }, { imagePullSecrets: [{}], hostname: "web" }],
     ["an address has two host aliases", { hostAliases: [{ ip: "192.0.2.1", hostnames: ["a"] }, { ip: "192.0.2.1", hostnames: ["b"] }] }, { hostAliases: [{ ip: "192.0.2.1", hostnames: ["a"] }, { ip: "192.0.2.1", hostnames: ["c"] }] }, { hasRepeats: true }],
@@ -163,7 +163,7 @@ export const BUILT_IN_COMMITS: readonly EverydayCommit[] = [
     ["a claim template gains its kind and an empty status", claims({}), claims({ apiVersion: "v1", kind: "PersistentVolumeClaim", status: {} })],
   ),
   ...changesOf(specOf("apps/v1", "DaemonSet", { selector: SELECTOR, template: NO_NODE }),
-    ["a DaemonSet changes to OnDelete", {}, { updateStrategy: { type: "OnDelete" } }, { removesDefault: true }],
+    ["a DaemonSet changes to OnDelete", {}, { updateStrategy: { type: "OnDelete" } }, { endsOtherwise: "They keep a default that no longer fits." }],
     ["a DaemonSet starts to surge", {}, { updateStrategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }],
   ),
   ...changesOf(specOf("batch/v1", "CronJob", { suspend: true, jobTemplate: { spec: { template: template({ restartPolicy: "Never" }) } } }),
@@ -182,7 +182,7 @@ export const BUILT_IN_COMMITS: readonly EverydayCommit[] = [
     ["an ExternalName becomes a ClusterIP", EXTERNAL, {}],
     ["a Service has an empty clusterIP", { clusterIP: "" }, { clusterIP: "", publishNotReadyAddresses: true }],
     ["a Service loses its session affinity", { sessionAffinity: "ClientIP" }, {}],
-    ["a Service gets a UDP port with the same number", {}, ports({ name: "http", port: 80 }, { name: "quic", port: 80, protocol: "UDP" })],
+    ["a Service gets a UDP port with the same number", {}, ports({ name: "http", port: 80 }, { name: "quic", port: 80, protocol: "UDP" }), { endsOtherwise: "They merge ports by number alone." }],
     ["a Service's port has a null protocol", ports({ port: 80, protocol: null }), ports({ port: 80, protocol: null, targetPort: 81 })],
     ["a Service loses its selector", {}, { selector: null }],
   ),

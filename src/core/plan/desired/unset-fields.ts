@@ -64,8 +64,8 @@ function pruneObject(object: JsonObject): JsonObject {
       const { [name]: _, ...rest } = pruned;
       pruned = rest;
     } else if (name === "imagePullSecrets" && isJsonList(value) && value.includes(null)) {
-      // No other keyed list is valid with an empty item.
-      pruned = { ...pruned, [name]: pruneValue(value.filter((item) => item !== null)) };
+      // A create reads a null item as an empty one, which is valid only in this keyed list.
+      pruned = { ...pruned, [name]: pruneValue(value.map((item) => item ?? {})) };
     } else if (!FREE_FORM_MAPS.has(name)) {
       const child = pruneValue(value);
       if (child !== value) pruned = { ...pruned, [name]: child };

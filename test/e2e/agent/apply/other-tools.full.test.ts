@@ -183,7 +183,7 @@ describeReal("Everyday commits under Lockstep, kubectl and Helm", () => {
     const theirs = CLIENT_SIDE_TOOLS.flatMap(
       (tool) => results.get(tool)?.get(commit.index) ?? [],
     ).map(contentOf);
-    if (theirs.length === 0 || commit.removesDefault || commit.hasRepeats) return;
+    if (theirs.length === 0 || commit.endsOtherwise || commit.hasRepeats) return;
     for (const prefix of prefixes) {
       const ours = await findWritten(namespace, manifestOf(commit, "after", prefix));
       expect(theirs).toContainEqual(contentOf(ours ?? {}));

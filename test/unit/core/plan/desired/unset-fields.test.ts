@@ -5,7 +5,7 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 const POD = { apiVersion: "v1", kind: "Pod" };
 
 test.each([
-  ["{imagePullSecrets: [null], args: [null]}", "{imagePullSecrets: [], args: [null]}"],
+  ["{imagePullSecrets: [null], args: [null]}", "{imagePullSecrets: [{}], args: [null]}"],
   ["{containers: [{livenessProbe: null, env: null}]}", "{containers: [{}]}"],
   ["{ports: [{port: 80, protocol: ''}], serviceAccountName: ''}", "{ports: [{port: 80}]}"],
   [
