@@ -27,8 +27,6 @@ export interface Profile {
   readonly waveKeys: readonly string[];
   /** What happens if a revision defines an object more than once. */
   readonly repeatedObjects: "error" | "last-wins";
-  /** The same for an item of a keyed list, such as `env`. Client-side apply accepts it twice. */
-  readonly repeatedItems: "error" | "last-wins";
   /** The mark that lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
   readonly forceMark: "force-key" | "sync-option" | undefined;
   /** Whether `argocd.argoproj.io/ignore-healthcheck` leaves an object out of the stack's health. */
@@ -102,7 +100,6 @@ export const PROFILES = {
     hookNames: "lenient",
     waveKeys: [SYNC_WAVE],
     repeatedObjects: "error",
-    repeatedItems: "error",
     forceMark: undefined,
     readsIgnoreHealthMark: true,
     substitution: "by-field",
@@ -124,7 +121,6 @@ export const PROFILES = {
     hookNames: "lenient",
     waveKeys: [],
     repeatedObjects: "error",
-    repeatedItems: "error",
     forceMark: "force-key",
     readsIgnoreHealthMark: false,
     substitution: "as-flux",
@@ -147,7 +143,6 @@ export const PROFILES = {
     hookNames: "lenient",
     waveKeys: [],
     repeatedObjects: "error",
-    repeatedItems: "last-wins",
     forceMark: undefined,
     readsIgnoreHealthMark: false,
     substitution: "as-flux",
@@ -172,7 +167,6 @@ export const PROFILES = {
     hookNames: "exact",
     waveKeys: [SYNC_WAVE, HOOK_WEIGHT],
     repeatedObjects: "last-wins",
-    repeatedItems: "last-wins",
     forceMark: "sync-option",
     readsIgnoreHealthMark: true,
     substitution: "by-field",
