@@ -31,16 +31,18 @@ function openAppSecret(
 ): AppTokenReader {
   let last: { readonly key: string; readonly app: GitHubApp } | undefined;
   return async (use, data) => {
-    const [appId, installationId] = ["githubAppID", "githubAppInstallationID"].map(
+    const [numericId, installationId] = ["githubAppID", "githubAppInstallationID"].map(
       (key) => Number(data.get(key)) || undefined,
     );
+    const appId = numericId ?? (data.get("githubAppClientID")?.trim() || undefined);
     const [url, pem] = [use.url ?? "", data.get("githubAppPrivateKey")];
     const baseUrl = data.get("githubAppBaseURL")?.trim() || undefined;
     const address = inferForge(url, { forge: "github", api: baseUrl });
     const api = checkForgeApi(address.api ?? "");
     const origin = describeSecretUse(use);
     if (appId === undefined || pem === undefined) {
-      throw new SourceError("not-found", `${origin} needs githubAppID and githubAppPrivateKey`);
+      const message = `${origin} needs githubAppPrivateKey, and githubAppID or githubAppClientID`;
+      throw new SourceError("not-found", message);
     }
     if (!api.ok || !isApiOnSourceServer(url, address)) {
       const message = `${origin} needs a githubAppBaseURL on the server of ${url}`;

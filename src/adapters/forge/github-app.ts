@@ -21,7 +21,8 @@ const ADVICE_BY_STATUS: ReadonlyMap<number, string> = new Map([
 ]);
 
 interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf">, RecordingOptions {
-  readonly appId: number;
+  /** The app's number, or its client id. GitHub takes either as the issuer of a JWT. */
+  readonly appId: number | string;
   /** If unset, the installation on the repository. */
   readonly installationId?: number | undefined;
   /** `origin` names the Secret that holds `pem`. Without `pem`, it is the path of a PEM file. */

@@ -56,7 +56,7 @@ export class ServerSecrets {
     }
     const { readAppToken } = this.#options;
     const userAndPassword =
-      data.has("githubAppID") && readAppToken !== undefined
+      (data.has("githubAppID") || data.has("githubAppClientID")) && readAppToken !== undefined
         ? `x-access-token:${await readAppToken(credentialsSecret, data)}`
         : findUserAndPassword(credentialsSecret, data);
     if (userAndPassword === undefined) return undefined;

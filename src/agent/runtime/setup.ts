@@ -50,7 +50,7 @@ import { ConfiguredStacks } from "./configured-stacks.ts";
 import { StackHealthRules } from "./health-rules.ts";
 import { stackPath } from "./page-paths.ts";
 import { fenceCluster, type Term } from "./term.ts";
-import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
+import { compileToolRules, ignoreMarkScopeOf, installerAllowRules } from "./tool-rules.ts";
 
 export interface StackPorts {
   /**
@@ -332,6 +332,7 @@ function compileRules(
     people: stack.reports.people.map(compileManagerPattern),
     revertPaths: stack.ownership.revert,
     ignore: stack.ignore.map(compileIgnoreRule),
+    ignoreMarks: ignoreMarkScopeOf(stack),
     associations: stack.associations,
     ...compileHealth(stack.health),
     health: new StackHealthRules(stack.health, stack.parent?.argocd?.healthScripts),

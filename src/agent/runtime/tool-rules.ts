@@ -5,7 +5,7 @@ import { isPartOfFlux } from "../../core/compat/flux/left-out.ts";
 import { describeToolObject, NO_PRUNE_REASONS } from "../../core/compat/tool.ts";
 import { belongsToTool, ownAndInheritedTools } from "../../core/compat/tools/tools.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { isExcluded } from "../../core/config/surroundings/model.ts";
+import { explainExclusion } from "../../core/config/surroundings/model.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -25,6 +25,11 @@ export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
       paths: [],
       addsOnly: true,
     }));
+}
+
+export function ignoreMarkScopeOf(stack: StackConfig): StackRules["ignoreMarks"] {
+  if (!stack.allowSkip || !profileOf(stack).readsIgnoreFieldsMark) return undefined;
+  return stack.parent?.tool?.syncOptions?.respectsIgnoreMarks === true ? "drift-and-git" : "drift";
 }
 
 /**
@@ -47,8 +52,8 @@ export function compileToolRules(
       ...(profileOf(stack).isRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),
-      explainExclusion: (body) =>
-        filter && isExcluded(filter, idOf(body)) ? filter.reason : undefined,
+      explainExclusion: (body) => filter && explainExclusion(filter, { id: idOf(body), body }),
+      ...(filter?.selected && { hasSelectors: true }),
       owns(body) {
         const manifest = {
           id: idOf(body),

@@ -3,6 +3,7 @@ import {
   type Declarations,
   scanUnreadDeclaration,
 } from "../../core/children/declarations/declarations.ts";
+import { withUnselected } from "../../core/compat/content/commit-objects.ts";
 import type { HealthConfig, StackConfig } from "../../core/config/agent-config.ts";
 import { compileHealth } from "../../core/config/health-rules.ts";
 import { isWithin, normalizeFolder } from "../../core/manifests/files/source-tree.ts";
@@ -119,7 +120,6 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
       ...(await readSoundParts({ ...content, problems }, options, secretValues)),
     };
   }
-  const { skipped } = assembly.value;
   const manifests = await addDigests(assembly.value.manifests, options);
   const { argoObjects } = content;
   const { warnings: hookWarnings, ...deleteHooks } = reviewDeleteHooks(assembly.value, options);
@@ -135,7 +135,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     revision: commit,
     manifests,
     graph: maskGraph(graph, secretValues),
-    skipped,
+    skipped: withUnselected(assembly.value.skipped, content),
     ...deleteHooks,
     ignoredFiles: content.ignoredFiles,
     hasChildren: declaresChildrenIn(options.path, content),

@@ -292,6 +292,11 @@ export const FOREIGN_ANNOTATIONS: readonly { readonly keys: string; readonly mea
       "With `true`, the object counts as ready once it is applied. Later waves and hooks still wait for it.",
   },
   {
+    keys: "argocd.argoproj.io/ignore-differences",
+    meaning:
+      "Its `jsonPointers` name fields of the object whose edits are not drift, as in an Application's `ignoreDifferences`.",
+  },
+  {
     keys: "kapp.k14s.io/change-group kapp.k14s.io/change-rule",
     meaning: `A rule [orders](${ORDER}) the object before or after a group of objects.`,
   },

@@ -29,6 +29,8 @@ export interface FieldRule {
   readonly onlyWarnsIn?: (spec: JsonObject) => boolean;
   /** Set if the tool's current CRD does not have the field, but an older API version does. */
   readonly isOnlyInOlderVersions?: true;
+  /** Set if only a release candidate of the tool has the field. */
+  readonly isUnreleased?: true;
   /** Set if even an empty mapping, such as `verify: {}`, switches the feature on in the tool. */
   readonly countsWhenEmpty?: true;
 }
@@ -118,9 +120,8 @@ export function checkFields(
       }
     }
     if (rule === undefined) {
-      return isUnset(value)
-        ? []
-        : [{ field, steps, status: "unknown", note: suggestField(path, paths) }];
+      const verdict = judgeUnlisted(value, path, paths);
+      return verdict === undefined ? [] : [{ field, steps, ...verdict }];
     }
     if (!mustBeReported(value, rule, spec)) return [];
     const status =
@@ -128,6 +129,20 @@ export function checkFields(
     return [{ field, steps, status, note: rule.note }];
   }
   return visit(body["spec"] ?? null, "spec", ["spec"]);
+}
+
+/** `false` and `{}` usually mean unset, so they hold nothing. But a new field may default to `true`. */
+function judgeUnlisted(
+  value: Json,
+  path: string,
+  paths: readonly string[],
+): Pick<FieldFinding, "status" | "note"> | undefined {
+  if (!isUnset(value)) return { status: "unknown", note: suggestField(path, paths) };
+  const isSection = paths.some((each) => each.startsWith(`${path}.`));
+  const mayBeSet = value === false || isJsonObject(value);
+  return mayBeSet && !isSection
+    ? { status: "warns", note: "Lockstep does not know it" }
+    : undefined;
 }
 
 function suggestField(path: string, paths: readonly string[]): string | undefined {

@@ -1,6 +1,11 @@
 import type { AgentFacts } from "../catalogue/delivery/agents.ts";
 import type { ToolName } from "../catalogue/delivery/tool-names.ts";
-import type { PullRequestOrigin, SourceOrder, StackConfig } from "../config/agent-config.ts";
+import type {
+  PullRequestOrigin,
+  SourceOrder,
+  StackConfig,
+  ToolSyncOptions,
+} from "../config/agent-config.ts";
 import type { ChartSecrets } from "../config/surroundings/credentials.ts";
 import type { Surroundings } from "../config/surroundings/model.ts";
 import type { ParsedManifest, Warning } from "../manifests/manifest.ts";
@@ -107,6 +112,7 @@ interface MappedStack {
   readonly chartSecrets?: ChartSecrets | undefined;
   readonly isOnHub?: boolean;
   readonly skipsHealth?: boolean;
+  readonly syncOptions?: ToolSyncOptions;
   readonly warnings?: readonly Warning[];
 }
 

@@ -322,6 +322,7 @@ export interface ToolOrigin {
   readonly suspension?: string | undefined;
   /** Set for a Kustomization without `wait`. Flux then judges only what `healthChecks` names. */
   readonly skipsHealth?: true | undefined;
+  readonly syncOptions?: ToolSyncOptions | undefined;
   readonly sourceOrder?: SourceOrder | undefined;
   /** Set for an Application of the hub, which is read only for the Applications that it declares. */
   readonly isOnHub?: true | undefined;
@@ -330,6 +331,14 @@ export interface ToolOrigin {
   readonly chartSecrets?: ChartSecrets | undefined;
   /** The child still runs if the registry needs no login. */
   readonly missingLogin?: MissingLogin | undefined;
+}
+
+/** The options of an Application that no setting of a stack stands for. */
+export interface ToolSyncOptions {
+  /** Whether the fields that a manifest's annotation ignores are not applied even if Git changes them. */
+  readonly respectsIgnoreMarks: boolean;
+  /** Whether an approved sync prunes without `--prune`. */
+  readonly prunesInEachSync: boolean;
 }
 
 /** A registry that has no entry in `source.credentials`, and the helper that can log in to it. */

@@ -46,6 +46,8 @@ export interface EdgeEndpoint {
   readonly hasNothingToRun?: boolean | undefined;
   /** The object is left out of its stack's health, so only a declared order waits for its readiness. */
   readonly isHealthIgnored?: boolean | undefined;
+  /** Later sync waves and hooks wait only until the object is applied. */
+  readonly skipsHealthCheck?: boolean | undefined;
   /** Why a hook has not completed its current run. This overrides its live status. */
   readonly hookVerdict?: Verdict | undefined;
   /**

@@ -13,6 +13,7 @@ import {
   dependencyKeysOf,
   isPaused,
   isPausedBySwitch,
+  isRolledBack,
   keyOf,
   kindOf,
   nameOf,
@@ -73,6 +74,7 @@ function describeLivePause(scope: SwitchScope, stack: StackConfig): string | und
   );
   if (paused !== undefined) return `${nameOf(paused)} is paused`;
   const isAutomatedInGit = stack.parent?.tool?.id.kind === "Application" && !stack.apply.manual;
+  if (isAutomatedInGit && isRolledBack(live)) return `${nameOf(live)} is rolled back`;
   // An Application that the switch has paused is as old as that switch.
   const isTurnedOff = isAutomatedInGit && !isAutomated(live) && !isPausedBySwitch(live);
   return isTurnedOff ? `${nameOf(live)} has automated sync turned off` : undefined;

@@ -123,6 +123,16 @@ export function isBusy(live: JsonObject): boolean {
   return !isPaused(live) && textAt(conditionOf(live, "Reconciling"), "reason") === "Progressing";
 }
 
+/** Whether automated sync skips a commit that someone has rolled back. Source: `skipRolledBackRevision`. */
+export function isRolledBack(live: JsonObject): boolean {
+  const revisions = [
+    textAt(live, "status", "rolledBackRevision") ?? "",
+    ...textsAt(live, "status", "rolledBackRevisions"),
+  ];
+  const isAware = valueAt(live, "spec", "syncPolicy", "automated", "rollbackAware") !== false;
+  return isAware && revisions.some((each) => each !== "");
+}
+
 /** The ApplicationSet that has generated an Application. */
 export function setKeyOf(live: JsonObject): ObjectKey | undefined {
   const owner = listAt(live, "metadata", "ownerReferences").find(
@@ -155,11 +165,13 @@ export function dependencyKeysOf(live: JsonObject): readonly ObjectKey[] {
 /** The sources of a Kustomization or HelmRelease, each before the one that is built from it. */
 export function sourceKeysOf(live: JsonObject): readonly ObjectKey[] {
   const spec = objectAt(live, "spec");
-  const [namespace, name] = textAt(live, "status", "helmChart")?.split("/") ?? [];
+  // It is `namespace/name` for a HelmChart, and begins with the kind for any other source.
+  const parts = textAt(live, "status", "helmChart")?.split("/") ?? [];
+  const [name, namespace, kind = "HelmChart"] = parts.toReversed();
   const references = [
     objectAt(spec, "sourceRef") ?? objectAt(spec, "chartRef"),
     objectAt(spec, "chart", "spec", "sourceRef"),
-    namespace && name ? { kind: "HelmChart", namespace, name } : undefined,
+    namespace && name ? { kind, namespace, name } : undefined,
   ];
   const defaults = { ...idOf(live), group: "source.toolkit.fluxcd.io" };
   return references.flatMap((each) => (each ? referencedKey(each, defaults) : []));

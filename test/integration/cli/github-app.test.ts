@@ -19,6 +19,7 @@ const TOKEN = `ghs_7_eyJhbGciOiJFUzI1NiJ9.${"p".repeat(400)}.${"s".repeat(86)}`;
 const KEYS = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const PEM = KEYS.privateKey.export({ type: "pkcs1", format: "pem" });
 const APP = { appId: 7, privateKeyFile: "app.pem" };
+const CLIENT_ID = "Iv23liExample";
 const TOKEN_REQUEST = "POST /api/v3/app/installations/42/access_tokens";
 
 function isAppJwt(jwt: string, nowMs: number): boolean {
@@ -27,7 +28,7 @@ function isAppJwt(jwt: string, nowMs: number): boolean {
   if (!verify("sha256", signed, KEYS.publicKey, Buffer.from(signature, "base64url"))) return false;
   const { iss, iat, exp } = JSON.parse(Buffer.from(payload, "base64url").toString());
   const now = nowMs / 1_000;
-  return iss === APP.appId && iat <= now && exp > now && exp <= now + 600;
+  return [APP.appId, CLIENT_ID].includes(iss) && iat <= now && exp > now && exp <= now + 600;
 }
 
 /** Starts a real Git server that also mocks GitHub's API. */
@@ -103,7 +104,7 @@ test("a URL and a GitHub App are enough to sync and to post the commit status", 
   expect(JSON.stringify(result)).not.toContain(TOKEN);
 });
 
-test("Flux's Secret of an app logs in, but only at the repository's own server", async () => {
+test("Flux's Secret of an app logs in by its id or client id, but only at the repository's own server", async () => {
   const { folder, server } = await openGitHub();
   const login: Record<string, string> = { githubAppID: "7", githubAppPrivateKey: PEM };
   const secrets = new ServerSecrets(
@@ -122,6 +123,9 @@ test("Flux's Secret of an app logs in, but only at the repository's own server",
   login["githubAppInstallationID"] = "42";
   expect(await secrets.readAuthorization()).toBe(authorization);
   expect(server.requests).toEqual([TOKEN_REQUEST]);
+  delete login["githubAppID"];
+  login["githubAppClientID"] = `${CLIENT_ID}\n`;
+  expect(await secrets.readAuthorization()).toBe(authorization);
   login["githubAppBaseURL"] = `${(await openGitHub()).server.url}/api/v3`;
   await expect(secrets.readAuthorization()).rejects.toThrow(
     "needs a githubAppBaseURL on the server",

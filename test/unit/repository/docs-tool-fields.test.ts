@@ -9,7 +9,9 @@ const INTRODUCTION = `# Flux and Argo CD fields
 
 <!-- Generated from src/core/compat by npm run docs. -->
 
-Lockstep honours each field of \`spec\` below, unless its row begins with "No effect", "Warning" or "Unsupported". Most rows
+Lockstep knows Flux 2.10 and Argo CD 3.6, and the new fields of the first release candidate of Argo CD 3.7.
+
+It honours each field of \`spec\` below, unless its row begins with "No effect", "Warning" or "Unsupported". Most rows
 name the [setting](configuration.md) that the field becomes. A child stack with an unsupported or unknown field is held. To
 ignore such a field, list it in \`children.accept\`, as in
 \`GitRepository.spec.verify\`. The fields of an Application's \`source\` apply to each entry of \`sources\` too.`;

@@ -35,8 +35,10 @@ export class ApprovalHold {
 
   /** Whether a manual Application keeps its orphans, because no `sync --prune` is running. */
   get awaitsPrune(): boolean {
+    const { parent } = this.#context.setup.config;
     return (
-      this.#context.setup.config.parent?.isManualInTool === true &&
+      parent?.isManualInTool === true &&
+      parent.tool?.syncOptions?.prunesInEachSync !== true &&
       !this.previewsPrune &&
       !this.#listApprovals().some((each) => each.requestedPrune === each.requestedSync)
     );

@@ -29,8 +29,10 @@ export interface Profile {
   readonly repeatedObjects: "error" | "last-wins";
   /** The mark that lets an object be recreated, besides `lockstep.dev/recreate: allowed`. */
   readonly forceMark: "force-key" | "sync-option" | undefined;
-  /** Whether `argocd.argoproj.io/ignore-healthcheck` leaves an object out of the stack's health. */
+  /** Whether `argocd.argoproj.io/ignore-healthcheck` and the sync option `SkipHealthCheck=true` count. */
   readonly readsIgnoreHealthMark: boolean;
+  /** Whether `argocd.argoproj.io/ignore-differences` names fields of an object to ignore. */
+  readonly readsIgnoreFieldsMark: boolean;
   /**
    * `as-flux` adds the effects of Flux's substitution in YAML text: spaces around a result and a
    * comment in it are dropped. It also keeps `$$` in a default, and ignores a malformed pattern.
@@ -102,6 +104,7 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: undefined,
     readsIgnoreHealthMark: true,
+    readsIgnoreFieldsMark: true,
     substitution: "by-field",
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: false,
@@ -123,6 +126,7 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: "force-key",
     readsIgnoreHealthMark: false,
+    readsIgnoreFieldsMark: false,
     substitution: "as-flux",
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: false,
@@ -145,6 +149,7 @@ export const PROFILES = {
     repeatedObjects: "error",
     forceMark: undefined,
     readsIgnoreHealthMark: false,
+    readsIgnoreFieldsMark: false,
     substitution: "as-flux",
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: true,
@@ -169,6 +174,7 @@ export const PROFILES = {
     repeatedObjects: "last-wins",
     forceMark: "sync-option",
     readsIgnoreHealthMark: true,
+    readsIgnoreFieldsMark: true,
     substitution: "by-field",
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: true,

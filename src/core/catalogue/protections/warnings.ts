@@ -2,7 +2,7 @@ import { maskedExcerpt } from "../../model/base/masking.ts";
 import { type JsonObject, objectAt } from "../../model/object/json.ts";
 import { PROFILES, type Profile } from "../profiles/profiles.ts";
 import { FLUX_FORCE_KEY, hasForceMark, SYNC_OPTIONS_KEY } from "./force-marks.ts";
-import { IGNORE_HEALTH_KEY } from "./health-mark.ts";
+import { IGNORE_HEALTH_KEY, SKIP_HEALTH_OPTION } from "./health-mark.ts";
 import {
   describeMark,
   explainUnsupported,
@@ -10,6 +10,7 @@ import {
   type ProtectionMark,
   protectionsWithKey,
 } from "./matching.ts";
+import { IGNORE_FIELDS_KEY, mayInstructTool } from "./tool-keys.ts";
 
 /** A warning about the label or annotation at this path of a manifest. */
 interface MarkWarning {
@@ -17,21 +18,17 @@ interface MarkWarning {
   readonly what: string;
 }
 
-/**
- * Keys that instruct another deployment tool. Keys in `PROTECTIONS` are checked separately. The
- * prefixes of Argo CD and helm-controller are not matched as a whole, because most of their keys
- * are for those tools' own resources.
- */
+/** Annotations that instruct a tool other than Argo CD and Flux. Keys in `PROTECTIONS` are checked separately. */
 const OTHER_TOOL_KEY =
-  /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
+  /^(?:kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
 
 /** Keys that need no warning: Lockstep supports them, or they are only a tool's bookkeeping. */
 const HARMLESS_KEY =
-  /^(?:kustomize\.toolkit\.fluxcd\.io\/(?:substitute|name|namespace|checksum)|kapp\.k14s\.io\/(?:change-(?:group|rule)(?:\..*)?|identity|(?:disable-)?original.*|last-renewed-time)|kluctl\.io\/deployment-item-dir)$/;
+  /^(?:kapp\.k14s\.io\/(?:change-(?:group|rule)(?:\..*)?|identity|(?:disable-)?original.*|last-renewed-time)|kluctl\.io\/deployment-item-dir)$/;
 
 /** Values of a protection's key that ask for what Lockstep does anyway. */
 const HARMLESS_VALUE =
-  /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
+  /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force|SkipHealthCheck)=false)$/i;
 
 const FORCE_VALUE = /^(?:enabled|disabled)$/i;
 
@@ -40,7 +37,7 @@ export function findMarkWarnings(
   body: JsonObject,
   profile: Profile = PROFILES.Lockstep,
 ): readonly MarkWarning[] {
-  const isForced = hasForceMark(body, profile);
+  const followedOptions = listFollowedOptions(body, profile);
   return (["annotations", "labels"] as const).flatMap((field) =>
     Object.entries(objectAt(body, "metadata", field) ?? {}).flatMap(([key, value]) => {
       if (typeof value !== "string") return [];
@@ -48,21 +45,31 @@ export function findMarkWarnings(
         return [];
       }
       if (key === IGNORE_HEALTH_KEY && profile.readsIgnoreHealthMark) return [];
-      const isForcedOptions =
-        key === SYNC_OPTIONS_KEY && profile.forceMark === "sync-option" && isForced;
+      if (key === IGNORE_FIELDS_KEY && profile.readsIgnoreFieldsMark) return [];
       const what = findWarning(
         { field, key },
-        isForcedOptions ? withoutForceOptions(value) : value,
+        key === SYNC_OPTIONS_KEY ? withoutOptions(value, followedOptions) : value,
       );
       return what === undefined ? [] : [{ path: ["metadata", field, key], what }];
     }),
   );
 }
 
-function withoutForceOptions(options: string): string {
+/** The sync options that Lockstep follows for this object, besides the protections. */
+function listFollowedOptions(body: JsonObject, profile: Profile): readonly string[] {
+  const isForced = profile.forceMark === "sync-option" && hasForceMark(body, profile);
+  const annotations = objectAt(body, "metadata", "annotations") ?? {};
+  const isHook = "argocd.argoproj.io/hook" in annotations || "helm.sh/hook" in annotations;
+  return [
+    ...(isForced ? ["Force=true", "Replace=true"] : []),
+    ...(profile.readsIgnoreHealthMark && !isHook ? [SKIP_HEALTH_OPTION] : []),
+  ];
+}
+
+function withoutOptions(options: string, dropped: readonly string[]): string {
   return options
     .split(",")
-    .filter((each) => !/^(?:Force|Replace)=true$/.test(each.trim()))
+    .filter((each) => !dropped.includes(each.trim()))
     .join(",");
 }
 
@@ -74,8 +81,9 @@ function findWarning(
   const protections = protectionsWithKey(key);
   const [firstProtection] = protections;
   if (firstProtection === undefined) {
-    const isReadByTool = field === "annotations" || key === FLUX_FORCE_KEY;
-    return isReadByTool && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
+    const isForOtherTool =
+      field === "annotations" && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key);
+    return isForOtherTool || mayInstructTool(field, key)
       ? `${describeMark(mark)} is for another tool and has no effect in Lockstep`
       : undefined;
   }

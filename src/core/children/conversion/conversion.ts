@@ -282,6 +282,7 @@ function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOri
     ...(chartSecrets && { chartSecrets }),
     ...(isOnHub && { isOnHub }),
     ...(mapping.skipsHealth && { skipsHealth: true }),
+    ...(mapping.syncOptions && { syncOptions: mapping.syncOptions }),
     ...(sourceOrder && { sourceOrder }),
     ...(suspendedBy && { suspension: `${describeToolObject(id)} is suspended by ${suspendedBy}` }),
   };

@@ -164,6 +164,7 @@ function selectsOtherFiles(
     (actual.recurse ?? false) !== (wanted.recurse ?? false);
   return (
     differsInRecursion ||
+    (wanted.disableExtensionFilter ?? false) !== (actual?.disableExtensionFilter ?? false) ||
     (["include", "exclude"] as const).some((key) => wanted[key] !== actual?.[key])
   );
 }

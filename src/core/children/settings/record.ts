@@ -59,7 +59,12 @@ export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined):
   const hasWithheldSetting = findWithheldTexts(child, [child.namespaceMetadata]).length > 0;
   const settings = {
     file: parent.file,
-    tool: parent.tool && { ...parent.tool, chartSecrets: undefined, skipsHealth: undefined },
+    tool: parent.tool && {
+      ...parent.tool,
+      chartSecrets: undefined,
+      skipsHealth: undefined,
+      syncOptions: undefined,
+    },
     sharesCommit: parent.sharesCommit,
     declaredNamespace: parent.declaredNamespace,
     environment: parent.environment && {

@@ -39,6 +39,7 @@ import {
   findSuspendingSetting,
   mapSyncPolicy,
   namespaceMetadataOf,
+  prunesInEachSync,
   respectsIgnoreDifferences,
 } from "./sync-policy.ts";
 import { mapSyncWindows } from "./sync-windows.ts";
@@ -120,6 +121,10 @@ function mapEnabled(application: ToolObject, name: string, context: MappingConte
     suspendedBy: findSuspendingSetting(body),
     sourceOrder: findSourceOrder(stack, stacks, body),
     isOnHub,
+    syncOptions: {
+      respectsIgnoreMarks: respectsIgnoreDifferences(body),
+      prunesInEachSync: prunesInEachSync(body),
+    },
     chartSecrets: findChartSecrets(projectNameOf(application), context),
     warnings,
   };

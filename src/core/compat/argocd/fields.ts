@@ -1,6 +1,7 @@
-// Source: manifests/crds in github.com/argoproj/argo-cd, v3.5.1.
+// Source: manifests/crds in github.com/argoproj/argo-cd, v3.6.7 and v3.7.0-rc1.
 
 import {
+  type FieldRule,
   type FieldTable,
   honoured,
   NO_EFFECT,
@@ -9,7 +10,7 @@ import {
   unsupported,
   warns,
 } from "../fields.ts";
-import { describeSyncOptions } from "./sync-policy.ts";
+import { describeSyncOptions, isAutomated } from "./sync-policy.ts";
 
 const SOURCE_FIELDS: FieldTable = {
   repoURL: honoured("source.url, source.artifact or helm.chart"),
@@ -20,7 +21,11 @@ const SOURCE_FIELDS: FieldTable = {
   ref: honoured("the repository of values files"),
   name: honoured("the name of a further stack"),
   plugin: { ...unsupported("Lockstep runs no plugins"), countsWhenEmpty: true },
-  ...sameRuleFor("directory", "recurse include exclude", honoured("source.directory")),
+  ...sameRuleFor(
+    "directory",
+    "recurse include exclude disableExtensionFilter",
+    honoured("source.directory"),
+  ),
   "directory.jsonnet": noEffect("Lockstep does not run Jsonnet, so a .jsonnet file is an error"),
   "helm.apiVersions": honoured("helm.apiVersions"),
   ...sameRuleFor("helm.fileParameters", "name path", honoured("helm.fileParameters")),
@@ -73,6 +78,14 @@ function sourceFieldsAt(path: string): FieldTable {
   );
 }
 
+const MANUAL_SYNC_OPTION: FieldRule = {
+  ...unsupported(
+    "an approved sync writes, runs hooks and forces nothing; with automated sync it only warns",
+  ),
+  onlyWarnsIn: (spec) => isAutomated({ spec }),
+  isUnreleased: true,
+};
+
 export const APPLICATION_FIELDS: FieldTable = {
   "spec.destination.namespace": honoured("namespace"),
   ...sameRuleFor("spec.destination", "name server", honoured("other clusters are left out")),
@@ -93,12 +106,21 @@ export const APPLICATION_FIELDS: FieldTable = {
   "spec.syncPolicy.automated.allowEmpty": warns("pruning every object needs a confirmation"),
   "spec.syncPolicy.automated.enabled": honoured("apply.manual"),
   "spec.syncPolicy.automated.prune": honoured("prune.enabled"),
+  "spec.syncPolicy.automated.rollbackAware": {
+    ...noEffect("a rollback always works with automated sync"),
+    isUnreleased: true,
+  },
   "spec.syncPolicy.automated.selfHeal": honoured("apply.selfHeal"),
   ...sameRuleFor(
     "spec.syncPolicy.managedNamespaceMetadata",
     "labels annotations",
     honoured("namespaceMetadata"),
   ),
+  ...sameRuleFor("spec.syncPolicy.manualDefaults", "applyOnly dryRun force", MANUAL_SYNC_OPTION),
+  "spec.syncPolicy.manualDefaults.prune": {
+    ...honoured("unless it is false, each approved sync prunes"),
+    isUnreleased: true,
+  },
   "spec.syncPolicy.retry": warns("Lockstep retries without a limit"),
   "spec.syncPolicy.syncOptions": honoured(describeSyncOptions()),
 };

@@ -42,6 +42,7 @@ export interface OverridableSettings {
  */
 const STACK_KEY_BY_FIELD: ReadonlyMap<string, string> = new Map([
   ...[
+    "directory.disableExtensionFilter",
     "directory.exclude",
     "directory.include",
     "directory.recurse",

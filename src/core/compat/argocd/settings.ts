@@ -1,10 +1,17 @@
-// Source: GetResourceOverrides and IsExcludedResource in util/settings of github.com/argoproj/argo-cd.
+// Source: GetResourceOverrides, IsExcludedResource and GetLabelSelector in util/settings of github.com/argoproj/argo-cd.
 
 import { z } from "zod";
 import type { ArgoSettings } from "../../config/surroundings/model.ts";
-import { type ArgoObject, UNREADABLE_ADVICE } from "../../config/surroundings/objects.ts";
+import {
+  type ArgoObject,
+  readSettingsObject,
+  UNREADABLE_ADVICE,
+} from "../../config/surroundings/objects.ts";
+import { HARMLESS_CUSTOMIZATIONS } from "../../config/surroundings/settings-keys.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
-import type { Json, JsonObject } from "../../model/object/json.ts";
+import { maskedExcerpt } from "../../model/base/masking.ts";
+import { isJsonObject, type Json, type JsonObject } from "../../model/object/json.ts";
+import { parseLabelSelector } from "../../model/object/label-selector.ts";
 import type { HealthScript } from "../../rollout/health/script.ts";
 import { GeneratorError, readYaml, validateOrThrow } from "./application-set/parameters.ts";
 import { Diagnostics } from "./diagnostics.ts";
@@ -14,16 +21,31 @@ const texts = z
   .array(z.string())
   .nullish()
   .transform((each) => each ?? []);
-const kindRulesSchema = z.array(z.object({ apiGroups: texts, kinds: texts, clusters: texts }));
+const kindRuleSchema = z.object({ apiGroups: texts, kinds: texts, clusters: texts });
+const selectorRuleSchema = kindRuleSchema.extend({
+  selector: z
+    .string()
+    .nullish()
+    .transform((each) => each?.trim() ?? "")
+    .refine((each) => parseLabelSelector(each) !== undefined, "expected a label selector"),
+});
 const ignoreSchema = z.object({
   jsonPointers: texts,
   jqPathExpressions: texts,
   managedFieldsManagers: texts,
 });
-const globalProjectsSchema = z.array(
-  z.object({ projectName: z.string(), labelSelector: z.record(z.string(), z.json()).nullish() }),
-);
+const globalProjectSchema = z.object({
+  projectName: z.string(),
+  labelSelector: z.record(z.string(), z.json()).nullish(),
+});
 const customizationsSchema = z.record(z.string(), z.record(z.string(), z.json()).nullable());
+
+const KNOWN_CUSTOMIZATIONS = [
+  "health.lua",
+  "health.lua.useOpenLibs",
+  "ignoreDifferences",
+  ...HARMLESS_CUSTOMIZATIONS,
+];
 
 /** @param what Why `argocd-cm` is not known, unless it is absent. */
 export function withoutSettings(
@@ -41,63 +63,78 @@ export function withoutSettings(
 /** An `argocd-cm` with this data. */
 export function toSettingsObject(data: ArgoObject["data"]): ArgoObject {
   const id = { group: "", kind: "ConfigMap", namespace: "", name: "argocd-cm" };
-  return { type: "settings", id, where: "cluster.argocd.settings", data };
+  return readSettingsObject(id, data, "cluster.argocd.settings");
 }
 
-/** The keys that `readSettings` uses. */
-export const READ_KEY =
-  /^(?:globalProjects$|cluster\.inClusterEnabled$|resource\.(?:(?:exclusions|inclusions|customizations)$|customizations\.(?:health|ignoreDifferences)\.))/;
-
-/** The keys that change what Argo CD renders or compares, and that Lockstep does not read. */
-const UNREAD_KEY =
-  /^(?:resource\.(?:compareoptions|customizations\.knownTypeFields\.)|kustomize\.)/;
-
-type KindRules = z.output<typeof kindRulesSchema>;
+type KindRules = readonly z.output<typeof kindRuleSchema>[];
 
 /** The settings for all clusters. `settingsFor` makes the `kindFilter` of one. */
 interface SharedSettings extends Omit<ArgoSettings, "kindFilter"> {
   readonly exclusions?: KindRules;
   readonly inclusions?: KindRules;
+  readonly selectors?: readonly z.output<typeof selectorRuleSchema>[];
 }
 
 /** @param server This cluster's address. */
 export function settingsFor(
-  { exclusions = [], inclusions = [], ...settings }: SharedSettings,
+  { exclusions = [], inclusions = [], selectors = [], ...settings }: SharedSettings,
   server: string,
 ): ArgoSettings {
-  const [excluded = [], included = []] = [exclusions, inclusions].map((rules) =>
-    rules.flatMap(({ clusters, ...rule }) =>
-      clusters.length === 0 || clusters.some((each) => matchesGlob(each, server)) ? rule : [],
-    ),
-  );
+  function forServer<Rule extends KindRules[number]>(
+    rules: readonly Rule[],
+  ): readonly Omit<Rule, "clusters">[] {
+    return rules.flatMap(({ clusters, ...rule }) =>
+      clusters.length === 0 || clusters.some((each) => matchesGlob(each, server)) ? [rule] : [],
+    );
+  }
+  const [excluded, included] = [forServer(exclusions), forServer(inclusions)];
+  const selected = forServer(selectors).filter(({ selector }) => selector !== "");
   const reason = "argocd-cm excludes its kind";
-  const hasRules = excluded.length + included.length > 0;
-  return { ...settings, kindFilter: hasRules ? { excluded, included, reason } : undefined };
+  const hasRules = excluded.length + included.length + selected.length > 0;
+  const filter = { excluded, included, ...(selected.length > 0 && { selected }), reason };
+  return { ...settings, kindFilter: hasRules ? filter : undefined };
 }
 
-export function readSettings({ data, where }: ArgoObject): SharedSettings {
-  function parse<Value>(schema: z.ZodType<Value>, key: string, fallback: JsonObject | []): Value {
-    return validateOrThrow(schema, readYaml(data[key] ?? "", key) ?? fallback, key);
+export function readSettings({ data, unreadKeys = [], where }: ArgoObject): SharedSettings {
+  const unread = new Set(unreadKeys);
+  function parseList<Schema extends z.ZodObject>(schema: Schema, key: string): z.output<Schema>[] {
+    const value = readYaml(data[key] ?? "", key) ?? [];
+    for (const each of findUnknownKeys([value].flat(), Object.keys(schema.shape), key)) {
+      unread.add(each);
+    }
+    return validateOrThrow(z.array(schema), value, key);
   }
   try {
-    const exclusions = parse(kindRulesSchema, "resource.exclusions", []);
-    const inclusions = parse(kindRulesSchema, "resource.inclusions", []);
-    const customizations = parse(customizationsSchema, "resource.customizations", {});
-    const ignoreDifferences = readIgnoreDifferences(data, customizations);
+    const exclusions = parseList(kindRuleSchema, "resource.exclusions");
+    const inclusions = parseList(kindRuleSchema, "resource.inclusions");
+    const selectors = parseList(selectorRuleSchema, "resource.selectors");
+    const globalProjects = parseList(globalProjectSchema, "globalProjects");
+    const key = "resource.customizations";
+    const customizations = validateOrThrow(
+      customizationsSchema,
+      readYaml(data[key] ?? "", key) ?? {},
+      key,
+    );
+    const { ignoreDifferences, unknownKeys } = readIgnoreDifferences(data, customizations);
+    const ignored = [
+      ...unread,
+      ...findUnknownKeys(Object.values(customizations), KNOWN_CUSTOMIZATIONS, key),
+      ...unknownKeys,
+    ];
     const diagnostics = new Diagnostics(where, "argocd-cm");
     for (const each of ignoreDifferences) mapIgnoreDifferences(each, false, diagnostics);
-    const unreadKeys = Object.keys(data).filter((key) => UNREAD_KEY.test(key));
     const healthScripts = readHealthScripts(data, customizations);
     const notes = [
       ...diagnostics.problems.map(({ what }) => `${what}, so that difference counts as drift`),
-      ...(unreadKeys.length > 0 ? [`argocd-cm: Lockstep ignores ${unreadKeys.join(", ")}`] : []),
+      ...(ignored.length > 0 ? [`argocd-cm: Lockstep ignores ${ignored.join(", ")}`] : []),
     ];
     return {
       ignoreDifferences,
       healthScripts: healthScripts.length > 0 ? healthScripts : undefined,
-      globalProjects: parse(globalProjectsSchema, "globalProjects", []),
+      globalProjects,
       exclusions,
       inclusions,
+      selectors,
       ...(data["cluster.inClusterEnabled"] === "false" && { isInClusterDisabled: true }),
       warnings: notes.map((what) => ({ where, what })),
     };
@@ -105,6 +142,19 @@ export function readSettings({ data, where }: ArgoObject): SharedSettings {
     if (!(error instanceof GeneratorError)) throw error;
     return withoutSettings(`argocd-cm: ${error.message}`, where, error.expected);
   }
+}
+
+/** The other keys of the mappings among `values`, each as `key in subject`. */
+function findUnknownKeys(
+  values: readonly Json[],
+  known: readonly string[],
+  subject: string,
+): readonly string[] {
+  const keys = values.flatMap((each) => (isJsonObject(each) ? Object.keys(each) : []));
+  return Array.from(
+    new Set(keys).difference(new Set(known)),
+    (key) => `${maskedExcerpt(key)} in ${subject}`,
+  );
 }
 
 type Customizations = z.output<typeof customizationsSchema>;
@@ -149,14 +199,16 @@ function readHealthScripts(
 function readIgnoreDifferences(
   data: ArgoObject["data"],
   customizations: Customizations,
-): readonly JsonObject[] {
+): Pick<ArgoSettings, "ignoreDifferences"> & { readonly unknownKeys: readonly string[] } {
   const textsByKind = readByKind(data, customizations, { type: "ignoreDifferences" });
   const rules: JsonObject[] = [];
+  const unknownKeys: string[] = [];
   for (const [groupAndKind, text] of textsByKind) {
     const subject = `ignoreDifferences of ${groupAndKind}`;
     const value = readYaml(validateOrThrow(z.string(), text, subject), subject) ?? {};
     const [kind = "", group = ""] = groupAndKind.split("/").toReversed();
     rules.push({ group, kind, ...validateOrThrow(ignoreSchema, value, subject) });
+    unknownKeys.push(...findUnknownKeys([value], Object.keys(ignoreSchema.shape), subject));
   }
-  return rules;
+  return { ignoreDifferences: rules, unknownKeys };
 }

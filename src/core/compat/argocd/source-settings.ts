@@ -153,6 +153,7 @@ function stackSourceOf(
     recurse: flagAt(folderSource["directory"], "recurse"),
     include: nonEmptyAt(folderSource, "directory", "include"),
     exclude: excludeOf(folderSource, diagnostics),
+    disableExtensionFilter: flagAt(folderSource["directory"], "disableExtensionFilter"),
     build: ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(folderSource[key])),
     application: context.instanceName,
   });

@@ -35,7 +35,7 @@ const FINALIZER = /^resources-finalizer\.argocd\.argoproj\.io(?:\/|$)/;
 
 export function describeSyncOptions(): string {
   const { honoured, warns, unsupported } = SYNC_OPTIONS;
-  return `${honoured.join(", ")}; ${warns.join(", ")} warns, ${unsupported.join(", ")} is unsupported, and the others have no effect`;
+  return `${honoured.join(", ")}; ${warns.join(", ")} warns, ${unsupported.join(", ")} is unsupported, the other known ones have no effect, and an unknown one warns`;
 }
 
 /** Whether Argo CD syncs the Application without being asked. */
@@ -62,6 +62,12 @@ function optionsOf(application: JsonObject): readonly string[] {
 
 export function respectsIgnoreDifferences(application: JsonObject): boolean {
   return optionsOf(application).includes("RespectIgnoreDifferences=true");
+}
+
+/** Whether a manual sync prunes without being asked to. Source: `GetPrune` of `SyncPolicyManualDefaults`. */
+export function prunesInEachSync(application: JsonObject): boolean {
+  const defaults = objectAt(application, "spec", "syncPolicy", "manualDefaults");
+  return defaults !== undefined && defaults["prune"] !== false;
 }
 
 export function usesServerSideApply(application: JsonObject): boolean {
@@ -108,10 +114,19 @@ function checkOption(option: string, diagnostics: Diagnostics): void {
   if (unsupported.includes(option)) diagnostics.refuse(OPTIONS_FIELD, option);
   else if (warns.includes(option)) {
     diagnostics.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);
-  } else if (![...honoured, ...noEffect].includes(option) && !option.endsWith("=false")) {
+  } else if (![...honoured, ...noEffect].includes(option) && !turnsOffKnownOption(option)) {
     const quoted = JSON.stringify(option.slice(0, 100));
-    diagnostics.warn(`has the sync option ${quoted}, which Argo CD and Lockstep ignore`, topic);
+    diagnostics.warn(
+      `has the sync option ${quoted}, which Lockstep does not know and ignores`,
+      topic,
+    );
   }
+}
+
+function turnsOffKnownOption(option: string): boolean {
+  return [...Object.values(SYNC_OPTIONS).flat(), "Force=true"].some(
+    (each) => each.replace(/=true$/, "=false") === option,
+  );
 }
 
 /**

@@ -1,3 +1,5 @@
+import { PROFILES } from "../../catalogue/profiles/profiles.ts";
+import { hasSkipHealthOption } from "../../catalogue/protections/health-mark.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
 import { findRoot } from "../../config/roots.ts";
 import { type ArgoCluster, findOtherCluster } from "../../config/surroundings/cluster.ts";
@@ -34,6 +36,7 @@ function wavesOf(
     (each) =>
       each.id.kind === "Application" &&
       syncsAutomatically(each.body) &&
+      !hasSkipHealthOption(each.body, PROFILES.Application) &&
       findOtherCluster(each.body, cluster) === undefined &&
       !isExcluded(each.id, parent) &&
       // No sync orders the roots, and a stack below one cannot wait for it.

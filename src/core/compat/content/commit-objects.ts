@@ -1,9 +1,11 @@
+import { profileOf } from "../../catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../config/agent-config.ts";
-import { isExcluded } from "../../config/surroundings/model.ts";
+import { explainExclusion, isUnselected } from "../../config/surroundings/model.ts";
 import { type ArgoObject, readArgoObject } from "../../config/surroundings/objects.ts";
+import { warnOfIgnoreMarks } from "../../drift/unmanaged/ignore-mark.ts";
 import { formatLocation, type ParsedManifest, type Warning } from "../../manifests/manifest.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { objectKey } from "../../model/object/object-id.ts";
+import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { mayDeclareProjects } from "../argocd/project.ts";
 import { GROUPS } from "../flux/names.ts";
 import { replacedIdOf } from "../flux/replaced-object.ts";
@@ -21,6 +23,8 @@ export interface CommitObjects {
   readonly warnings: readonly Warning[];
   readonly automation?: AutomationNeeds;
   readonly argoObjects?: readonly ArgoObject[];
+  /** The objects that are left out because of their labels in Git. The live ones may have others, and must stay. */
+  readonly unselected?: ReadonlySet<ObjectKey>;
 }
 
 /** The content as the stack applies it, and what it says about Argo CD. */
@@ -31,7 +35,23 @@ export function divideWithTools<Content extends CommitObjects>(
 ): Content {
   const content = chooseToolObjects(whole, stack, deny);
   const argoObjects = readArgoObjects(content, stack);
-  return { ...withoutExcluded(content, stack), ...(argoObjects.length > 0 && { argoObjects }) };
+  const managed = withoutExcluded(content, stack);
+  const warnings = profileOf(stack).readsIgnoreFieldsMark
+    ? managed.objects.flatMap((file) => warnOfIgnoreMarks(file, stack))
+    : [];
+  return {
+    ...managed,
+    ...(warnings.length > 0 && { warnings: [...managed.warnings, ...warnings] }),
+    ...(argoObjects.length > 0 && { argoObjects }),
+  };
+}
+
+/** Adds to the keys of the objects that Git has, but that are neither applied nor pruned. */
+export function withUnselected(
+  skipped: ReadonlySet<ObjectKey>,
+  { unselected }: CommitObjects,
+): ReadonlySet<ObjectKey> {
+  return unselected?.union(skipped) ?? skipped;
 }
 
 /** Drops what stays with Flux or belongs to a child, and adds the tool's objects that are applied after all. */
@@ -86,26 +106,36 @@ function withoutObjects(
   );
 }
 
-/** Leaves out the objects whose kind an Application does not manage. */
+/** Leaves out the objects that an Application does not manage. */
 function withoutExcluded<Content extends CommitObjects>(
   content: Content,
   stack: StackConfig,
 ): Content {
   const filter = stack.parent?.argocd?.kindFilter;
-  const excluded = new Set(
-    filter && content.objects.flat().filter(({ id }) => isExcluded(filter, id)),
+  if (filter === undefined) return content;
+  const excluded = new Map(
+    content.objects.flat().flatMap((each) => {
+      const reason = explainExclusion(filter, each);
+      return reason === undefined ? [] : [[each, reason] as const];
+    }),
   );
-  if (filter === undefined || excluded.size === 0) return content;
-  const topic = `is left out, because ${filter.reason}`;
-  const warnings = Array.from(excluded, ({ id, location }) => ({
+  if (excluded.size === 0) return content;
+  const warnings = Array.from(excluded, ([{ id, location }, reason]) => ({
     where: formatLocation(location),
-    what: `${objectKey(id)} ${topic}`,
-    topic: `${id.kind} ${topic}`,
+    what: `${objectKey(id)} is left out, because ${reason}`,
+    topic: `${id.kind} is left out, because ${reason}`,
   }));
+  // Whether a kind has namespaces is not known yet, so each object gets both keys.
+  const unselected = [...excluded.keys()]
+    .filter((each) => isUnselected(filter, each))
+    .flatMap(({ id }) =>
+      [id.namespace || stack.namespace, ""].map((namespace) => objectKey({ ...id, namespace })),
+    );
   return {
     ...content,
     objects: withoutObjects(content.objects, (each) => excluded.has(each)),
     warnings: [...content.warnings, ...warnings],
+    ...(unselected.length > 0 && { unselected: new Set(unselected) }),
   };
 }
 
@@ -121,7 +151,8 @@ function readArgoObjects(
     const namespace = id.namespace || stack.namespace;
     const found = readArgoObject({ ...id, namespace }, body, formatLocation(location));
     // Credentials are read from the cluster, which an excluded Secret does not reach.
-    const isUnusable = found?.hasCredentials === true && filter && isExcluded(filter, id);
+    const isUnusable =
+      found?.hasCredentials === true && filter && explainExclusion(filter, { id, body });
     return found === undefined || isUnusable ? [] : found;
   });
 }

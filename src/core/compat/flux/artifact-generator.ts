@@ -24,9 +24,12 @@ interface Copy {
 /** The ExternalArtifacts that an ArtifactGenerator creates. */
 export function generatedIdsOf({ id, body }: ToolObject): readonly ObjectId[] {
   if (id.kind !== "ArtifactGenerator") return [];
-  return listAt(body, "spec", "artifacts")
-    .flatMap((each) => textAt(each, "name") ?? [])
-    .map((name) => ({ ...id, group: GROUPS.source, kind: "ExternalArtifact", name }));
+  return listAt(body, "spec", "artifacts").flatMap((each) => {
+    const [name, namespace] = [textAt(each, "name"), textAt(each, "namespace") || id.namespace];
+    return name === undefined
+      ? []
+      : { group: GROUPS.source, kind: "ExternalArtifact", namespace, name };
+  });
 }
 
 /**
@@ -36,12 +39,16 @@ export function generatedIdsOf({ id, body }: ToolObject): readonly ObjectId[] {
  */
 export function findGitOrigin(
   generator: ToolObject,
-  artifact: string,
+  { name: artifact, namespace: artifactNamespace }: ObjectId,
   path: string,
 ): Parsed<{ readonly reference: TypedReference; readonly path: string }> {
   const spec = readSpec(generator, ARTIFACT_GENERATOR_SPEC);
   if (!spec.ok) return spec;
-  const rules = spec.value.artifacts.find(({ name }) => name === artifact)?.copy ?? [];
+  const rules =
+    spec.value.artifacts.find(
+      ({ name, namespace = generator.id.namespace }) =>
+        name === artifact && namespace === artifactNamespace,
+    )?.copy ?? [];
   const copies = rules.flatMap(({ from, to }) => parseCopy(from, to) ?? []);
   const reference = spec.value.sources.find(({ alias }) => alias === copies[0]?.alias);
   if (

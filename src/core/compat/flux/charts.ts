@@ -1,3 +1,4 @@
+import type { StackConfig } from "../../config/agent-config.ts";
 import { withoutUnset } from "../../config/values/settings.ts";
 import type { Parsed } from "../../model/base/problem.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -28,17 +29,23 @@ export function locateChart({
   spec,
   context,
 }: FluxDeployable<HelmReleaseSpec>): Parsed<Chart> {
-  const template = spec.chart?.spec;
-  const reference = template?.sourceRef ?? spec.chartRef;
-  if (reference === undefined || (template !== undefined && spec.chartRef !== undefined)) {
-    return refuse(object, "does not name one chart", "either spec.chart or spec.chartRef");
-  }
-  const request = { referrer: object, reference, context };
-  if (template === undefined) {
-    return reference.kind === "OCIRepository"
+  const { chart, chartRef } = spec;
+  if (chart === undefined && chartRef !== undefined) {
+    const request = { referrer: object, reference: chartRef, context };
+    return chartRef.kind === "OCIRepository"
       ? locateArtifact(request)
       : refuseKind(request, "an OCIRepository, or spec.chart");
   }
+  if (chart === undefined || chartRef !== undefined) {
+    return refuse(object, "does not name one chart", "either spec.chart or spec.chartRef");
+  }
+  if (chart.kind === "OCIRepository") {
+    // Flux creates that source in the release's namespace, so the release can stand for it.
+    return { ok: true, value: chartOfArtifact({ object, spec: chart.spec }, context.parent) };
+  }
+  const template = chart.spec;
+  const reference = template.sourceRef;
+  const request = { referrer: object, reference, context };
   const verify = verifyKeysOf(template.verify, object, context.parent);
   if (reference.kind === "HelmRepository") return locateInHelmRepository(request, template, verify);
   if (verify !== undefined) {
@@ -52,18 +59,21 @@ export function locateChart({
 function locateArtifact(request: SourceRequest): Parsed<Chart> {
   const found = findSource(request);
   if (!found.ok) return found;
-  const { spec } = found.value;
+  return { ok: true, value: chartOfArtifact(found.value, request.context.parent) };
+}
+
+function chartOfArtifact(source: Source, parent: StackConfig): Chart {
+  const { object, spec } = source;
   const { digest, semver, tag } = ociRefOf(spec);
   const chart = withoutUnset({
-    ...addressOf(found.value, spec.url),
+    ...addressOf(source, spec.url),
     // Without an operator, a range such as `1.2` would be read as a tag.
     version: semver?.replace(/^(?=v?\d+(?:\.\d+)?$)/, "=") ?? tag ?? spec.ref.tag,
     digest,
     followTag: trueIfAny(digest === undefined),
-    verify: verifyKeysOf(spec.verify, found.value.object, request.context.parent),
+    verify: verifyKeysOf(spec.verify, object, parent),
   });
-  const helm = { chart, versionSuffix: "digest" };
-  return { ok: true, value: { helm, isSuspended: spec.suspend === true } };
+  return { helm: { chart, versionSuffix: "digest" }, isSuspended: spec.suspend === true };
 }
 
 function locateInHelmRepository(

@@ -3,6 +3,7 @@ import { checkHostAndPort, findCredentials } from "../../config/values/network.t
 import { inConfiguration, type Problem } from "../../model/base/problem.ts";
 import { textAt, valueAt } from "../../model/object/json.ts";
 import type { ToolObject } from "../tool.ts";
+import { inlineRepositoryOf } from "./inline-repository.ts";
 
 /**
  * For each `spec.provider` of a registry, the image's Docker credential helper and the cloud's own hosts.
@@ -26,11 +27,11 @@ export function findMissingLogin(
   { tool, body }: ToolObject,
   { remotes }: StackConfig,
 ): MissingLogin | undefined {
-  const { helper } =
-    CLOUDS.find((each) => each.provider === textAt(body, "spec", "provider")) ?? {};
-  const [, host = ""] = /^oci:\/\/([^/]+)/.exec(textAt(body, "spec", "url") ?? "") ?? [];
+  const spec = inlineRepositoryOf(body) ?? body["spec"];
+  const { helper } = CLOUDS.find((each) => each.provider === textAt(spec, "provider")) ?? {};
+  const [, host = ""] = /^oci:\/\/([^/]+)/.exec(textAt(spec, "url") ?? "") ?? [];
   const server = checkHostAndPort(host);
-  const hasSecret = valueAt(body, "spec", "secretRef", "name") !== undefined;
+  const hasSecret = valueAt(spec, "secretRef", "name") !== undefined;
   if (tool !== "flux" || helper === undefined || !server.ok || hasSecret) return undefined;
   return findCredentials(remotes.credentials, server.value) ? undefined : { host, helper };
 }

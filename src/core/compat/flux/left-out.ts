@@ -1,6 +1,7 @@
 import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
+import { inlineRepositoryOf } from "./inline-repository.ts";
 import { FLUX_SYSTEM, GROUPS, isFluxGroup } from "./names.ts";
 
 const INSTALLATION_CHARTS: ReadonlySet<string> = new Set([
@@ -38,7 +39,11 @@ export function findLeftOutReason(object: ToolObject, context: MappingContext): 
 
 function chartLocationOf({ id, body }: ToolObject, { peek }: MappingContext): string | undefined {
   const reference = objectAt(body, "spec", "chartRef");
-  if (reference === undefined) return textAt(body, "spec", "chart", "spec", "chart");
+  if (reference === undefined) {
+    return (
+      textAt(inlineRepositoryOf(body), "url") ?? textAt(body, "spec", "chart", "spec", "chart")
+    );
+  }
   const source = peek({
     group: GROUPS.source,
     kind: "OCIRepository",

@@ -83,7 +83,7 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
     const expected = "an ArtifactGenerator for it among the manifests of a stack";
     return missingSourceError(request, expected);
   }
-  const origin = findGitOrigin(generator, request.reference.name, path);
+  const origin = findGitOrigin(generator, idOfSource(request), path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
   return locateInSource({ referrer: generator, reference, context }, origin.value.path);

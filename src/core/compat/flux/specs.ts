@@ -98,8 +98,51 @@ const chartTemplate = z.object({
   version: z.string().default("*"),
 });
 
+/** A GitRepository, HelmRepository or OCIRepository. */
+export const SOURCE_SPEC = z.object({
+  certSecretRef: localReference.optional(),
+  ignore: text,
+  insecure: flag,
+  layerSelector: z.object({ mediaType: text }).prefault({}),
+  ref: z
+    .object({ branch: text, commit: text, digest: text, name: text, semver: text, tag: text })
+    .prefault({}),
+  recurseSubmodules: flag,
+  secretRef: localReference.optional(),
+  sparseCheckout: list(z.string()),
+  suspend: flag,
+  type: text,
+  url: z.string(),
+  verify: verify.optional(),
+});
+
+/** A field that the API server refuses beside this `spec.chart.kind`. */
+const ofOtherKind = z.undefined("expected no such field with this spec.chart.kind").optional();
+
+const chart = z.discriminatedUnion(
+  "kind",
+  [
+    z.object({
+      kind: z.literal("HelmChart").optional(),
+      spec: chartTemplate.extend({ url: ofOtherKind }),
+    }),
+    z.object({
+      kind: z.literal("OCIRepository"),
+      spec: SOURCE_SPEC.extend({
+        chart: ofOtherKind,
+        reconcileStrategy: z.literal("ChartVersion").optional(),
+        sourceRef: ofOtherKind,
+        valuesFile: ofOtherKind,
+        valuesFiles: ofOtherKind,
+        version: z.literal("*", "expected the version in spec.chart.spec.ref").optional(),
+      }),
+    }),
+  ],
+  "expected a chart of the kind HelmChart or OCIRepository",
+);
+
 export const HELM_RELEASE_SPEC = deployable.extend({
-  chart: z.object({ spec: chartTemplate }).optional(),
+  chart: chart.optional(),
   chartRef: typedReference.optional(),
   driftDetection: z
     .object({ mode: z.enum(["enabled", "warn", "disabled"]).optional(), ignore: ignoreRules })
@@ -144,28 +187,10 @@ export const HELM_RELEASE_SPEC = deployable.extend({
   valuesFrom: list(mapping),
 });
 
-/** A GitRepository, HelmRepository or OCIRepository. */
-export const SOURCE_SPEC = z.object({
-  certSecretRef: localReference.optional(),
-  ignore: text,
-  insecure: flag,
-  layerSelector: z.object({ mediaType: text }).prefault({}),
-  ref: z
-    .object({ branch: text, commit: text, digest: text, name: text, semver: text, tag: text })
-    .prefault({}),
-  recurseSubmodules: flag,
-  secretRef: localReference.optional(),
-  sparseCheckout: list(z.string()),
-  suspend: flag,
-  type: text,
-  url: z.string(),
-  verify: verify.optional(),
-});
-
 export const ARTIFACT_GENERATOR_SPEC = z.object({
   sources: z.array(typedReference.extend({ alias: z.string() })),
   artifacts: z.array(
-    localReference.extend({ copy: z.array(z.object({ from: z.string(), to: z.string() })) }),
+    reference.extend({ copy: z.array(z.object({ from: z.string(), to: z.string() })) }),
   ),
 });
 

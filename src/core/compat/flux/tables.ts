@@ -4,6 +4,7 @@ import {
   type FieldTable,
   honoured,
   NO_EFFECT,
+  noEffect,
   sameRuleFor,
   unsupported,
   warns,
@@ -90,8 +91,39 @@ function installOrUpgradeFields(path: string): FieldTable {
   };
 }
 
+const REGISTRY_PROVIDER: FieldRule = {
+  status: "warns",
+  note: "a cloud's registry needs a `helper` in `source.credentials`",
+  values: ["generic", ...CLOUDS.map(({ provider }) => provider)],
+};
+const SEMVER_FILTER = unsupported("a range is matched against all tags");
+const VERIFY_KEYS =
+  "matchOIDCIdentity.issuer matchOIDCIdentity.subject provider secretRef.name trustedRootSecretRef.name";
+
+/** The fields that a chart's template has only with `kind: OCIRepository`. */
+const INLINE_REPOSITORY: FieldTable = {
+  ...sameRuleFor(
+    "spec.chart.spec",
+    "certSecretRef.name insecure ref.digest ref.semver ref.tag secretRef.name url",
+    honoured("`helm.chart`"),
+  ),
+  ...sameRuleFor(
+    "spec.chart.spec",
+    "layerSelector.mediaType layerSelector.operation timeout",
+    NO_EFFECT,
+  ),
+  "spec.chart.spec.ignore": warns("the whole chart is used"),
+  "spec.chart.spec.provider": REGISTRY_PROVIDER,
+  "spec.chart.spec.proxySecretRef": PROXY,
+  "spec.chart.spec.ref.semverFilter": SEMVER_FILTER,
+  "spec.chart.spec.serviceAccountName": CLOUD_IDENTITY,
+  "spec.chart.spec.suspend": honoured("`mode: observe`"),
+};
+
 const HELM_RELEASE: FieldTable = {
   ...COMMON_FIELDS,
+  ...INLINE_REPOSITORY,
+  "spec.chart.kind": honoured("`helm.chart`"),
   ...sameRuleFor("spec.chart", "metadata spec.interval", NO_EFFECT),
   ...sameRuleFor("spec.chart.spec", "chart version", honoured("`helm.chart`")),
   ...sameRuleFor(
@@ -104,6 +136,7 @@ const HELM_RELEASE: FieldTable = {
   ),
   ...sameRuleFor("spec.chart.spec.sourceRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
   "spec.chart.spec.verify": cosignRule("`helm.chart.verify`", "chart", "spec", "verify"),
+  ...sameRuleFor("spec.chart.spec.verify", VERIFY_KEYS),
   ...sameRuleFor("spec.chartRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
   ...sameRuleFor("spec.driftDetection.ignore", "paths target", honoured("`ignore`")),
   "spec.driftDetection.mode": honoured("`apply.selfHeal`; if it is not set, drift is reverted"),
@@ -178,11 +211,7 @@ const HELM_RELEASE: FieldTable = {
 
 const SOURCE: FieldTable = {
   ...sameRuleFor("spec", "interval timeout", NO_EFFECT),
-  "spec.provider": {
-    status: "warns",
-    note: "a cloud's registry needs a `helper` in `source.credentials`",
-    values: ["generic", ...CLOUDS.map(({ provider }) => provider)],
-  },
+  "spec.provider": REGISTRY_PROVIDER,
   ...sameRuleFor("spec", "secretRef.name url"),
   "spec.suspend": honoured("`mode: observe`"),
 };
@@ -216,22 +245,32 @@ const OCI_REPOSITORY: FieldTable = {
   "spec.layerSelector.operation": NO_EFFECT,
   "spec.proxySecretRef": PROXY,
   ...sameRuleFor("spec.ref", "digest semver tag"),
-  "spec.ref.semverFilter": unsupported("a range is matched against all tags"),
+  "spec.ref.semverFilter": SEMVER_FILTER,
   "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.verify": cosignRule("`verify` of the artifact or chart", "verify"),
+  ...sameRuleFor("spec.verify", VERIFY_KEYS),
 };
 
 const WHOLE_FOLDERS = "only whole folders of one GitRepository can be copied";
 
 const ARTIFACT_GENERATOR: FieldTable = {
-  ...sameRuleFor("spec.artifacts", "copy.from copy.to name"),
+  ...sameRuleFor("spec.artifacts", "copy.from copy.to name namespace"),
+  "spec.artifacts.copy.optional": noEffect("a stack's own folder must exist"),
   "spec.artifacts.copy.exclude": unsupported(WHOLE_FOLDERS),
   "spec.artifacts.copy.strategy": {
     status: "honoured",
     note: WHOLE_FOLDERS,
     values: ["Overwrite"],
   },
-  ...sameRuleFor("spec", "artifacts.originRevision artifacts.revision commonMetadata", NO_EFFECT),
+  ...sameRuleFor(
+    "spec",
+    "artifacts.inputsFrom artifacts.originRevision artifacts.revision commonMetadata serviceAccountName",
+    NO_EFFECT,
+  ),
+  "spec.managedNamespaces": {
+    ...unsupported("Lockstep creates no namespaces for artifacts; put them in Git"),
+    countsWhenEmpty: true,
+  },
   "spec.pathPattern": unsupported(WHOLE_FOLDERS),
   ...sameRuleFor("spec.sources", "alias kind name namespace"),
 };

@@ -7,6 +7,7 @@ import type { Warning } from "../../manifests/manifest.ts";
 import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 import type { FieldRule } from "../fields.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
+import { inlineRepositoryOf } from "./inline-repository.ts";
 import type { VerifySpec } from "./specs.ts";
 
 /** The field that asks for a signature check, by kind, as `children.accept` names it. */
@@ -44,8 +45,11 @@ export function warnOfSkippedCheck(
   { children }: StackConfig,
 ): readonly Warning[] {
   const { id, where } = object;
-  const field = VERIFY_FIELDS[id.kind] ?? "";
-  if (children?.accept?.includes(field) !== true || verifyOf(object) === undefined) return [];
+  const kinds = inlineRepositoryOf(object.body) ? [id.kind, "OCIRepository"] : [id.kind];
+  const field = children?.accept?.find((each) =>
+    kinds.some((kind) => VERIFY_FIELDS[kind] === each),
+  );
+  if (field === undefined || verifyOf(object) === undefined) return [];
   const what = `the signature for ${describeToolObject(id)} is not verified, because children.accept lists ${field}`;
   return [{ where, what, topic: field }];
 }

@@ -14,6 +14,9 @@ export const directoryConfig = section({
   recurse: optionalFlag.describe("Read plain manifests in subfolders, as Argo CD does."),
   include: optionalString.describe("Glob of the files to read."),
   exclude: optionalString.describe("Glob of the files to skip."),
+  disableExtensionFilter: optionalFlag.describe(
+    "Read the selected files as manifests, whatever their extension.",
+  ),
   build: z
     .enum(["helm", "kustomize"])
     .optional()

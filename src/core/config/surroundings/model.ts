@@ -1,7 +1,8 @@
 import type { Warning } from "../../manifests/manifest.ts";
 import { matchesGlob } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import type { JsonObject } from "../../model/object/json.ts";
+import { type JsonObject, objectAt } from "../../model/object/json.ts";
+import { parseLabelSelector } from "../../model/object/label-selector.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { HealthScript } from "../../rollout/health/script.ts";
 import type { ArgoCluster } from "./cluster.ts";
@@ -47,19 +48,41 @@ export interface KindFilter {
   readonly excluded: readonly KindRule[];
   /** Unless it is empty, all other kinds are excluded too. */
   readonly included: readonly KindRule[];
+  /** An object of such a kind is left alone too, unless its labels match the selector. */
+  readonly selected?: readonly (KindRule & { readonly selector: string })[];
   /** Continues the sentence "it is left out, because". */
   readonly reason: string;
 }
 
-export function isExcluded(filter: KindFilter, id: Pick<ObjectId, "group" | "kind">): boolean {
-  function matches({ apiGroups, kinds }: KindRule): boolean {
-    return (
-      (apiGroups.length === 0 || apiGroups.some((each) => matchesGlob(each, id.group))) &&
-      (kinds.length === 0 || kinds.includes("*") || kinds.includes(id.kind))
-    );
-  }
-  const { excluded, included } = filter;
-  return excluded.some(matches) || (included.length > 0 && !included.some(matches));
+interface FilteredObject {
+  readonly id: ObjectId;
+  readonly body: JsonObject;
+}
+
+/** Why an Application leaves an object alone, as for `reason`; `undefined` if it does not. */
+export function explainExclusion(filter: KindFilter, object: FilteredObject): string | undefined {
+  const { excluded, included, reason } = filter;
+  const [isExcluded, isIncluded] = [excluded, included].map((rules) =>
+    rules.some((each) => hasKind(each, object.id)),
+  );
+  if (isExcluded === true || (included.length > 0 && isIncluded !== true)) return reason;
+  return isUnselected(filter, object)
+    ? "its labels do not match resource.selectors in argocd-cm"
+    : undefined;
+}
+
+export function isUnselected({ selected = [] }: KindFilter, { id, body }: FilteredObject): boolean {
+  const labels = objectAt(body, "metadata", "labels");
+  return selected.some(
+    (each) => hasKind(each, id) && parseLabelSelector(each.selector)?.(labels) !== true,
+  );
+}
+
+function hasKind({ apiGroups, kinds }: KindRule, id: ObjectId): boolean {
+  return (
+    (apiGroups.length === 0 || apiGroups.some((each) => matchesGlob(each, id.group))) &&
+    (kinds.length === 0 || kinds.includes("*") || kinds.includes(id.kind))
+  );
 }
 
 /** What `argocd-cm` says about every Application. */

@@ -6,6 +6,7 @@ import { LAST_APPLIED } from "../../model/base/control-keys.ts";
 import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
+import { findUnreadKeys, READ_KEY, TRACKING_KEY } from "./settings-keys.ts";
 
 export const SECRET_TYPE_LABEL = "argocd.argoproj.io/secret-type";
 
@@ -29,6 +30,8 @@ export interface ArgoObject {
   readonly hasCredentials?: boolean;
   /** The keys of `IGNORED_REPOSITORY_KEYS` that a repository Secret turns on, if any. */
   readonly ignoredKeys?: readonly string[];
+  /** The keys of `argocd-cm` to warn of. Their values may be secret, so `data` lacks them. */
+  readonly unreadKeys?: readonly string[];
 }
 
 /** What the cluster has in Argo CD's namespace. */
@@ -45,9 +48,6 @@ export interface LiveArgo {
 /** The result of one of `LIVE_SELECTIONS`. */
 export type LiveList =
   readonly JsonObject[] | "not-served" | { readonly reason: string; readonly isForbidden: boolean };
-
-const TRACKING_KEY =
-  /^(?:application\.(?:instanceLabelKey|resourceTrackingMethod)|installationID)$/;
 
 const CREDENTIAL_KEYS = [
   "password",
@@ -75,11 +75,7 @@ export function readArgoObject(
   where: string,
 ): ArgoObject | undefined {
   if (kindKey(id) === "ConfigMap" && id.name === "argocd-cm") {
-    const data = pick(
-      dataOf(body, id.kind),
-      /^(?:resource\.|kustomize\.|(?:globalProjects|cluster\.inClusterEnabled)$)/,
-    );
-    return { type: "settings", id, where, data };
+    return readSettingsObject(id, dataOf(body, id.kind), where);
   }
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;
   if (type !== "cluster" && type !== "repository" && type !== "repo-creds") return undefined;
@@ -96,6 +92,18 @@ export function readArgoObject(
     pick(objectAt(body, "metadata", key) ?? {}, isPassedOn),
   );
   return { type, id, where, data, metadata: { labels, annotations } };
+}
+
+/** @param data That of an `argocd-cm`. */
+export function readSettingsObject(id: ObjectId, data: JsonObject, where: string): ArgoObject {
+  const unreadKeys = findUnreadKeys(data);
+  return {
+    type: "settings",
+    id,
+    where,
+    data: pick(data, READ_KEY),
+    ...(unreadKeys.length > 0 && { unreadKeys }),
+  };
 }
 
 function describeAccess(data: JsonObject): Pick<ArgoObject, "hasCredentials" | "ignoredKeys"> {

@@ -29,6 +29,7 @@ import {
 } from "../ownership/rules/allow-rules.ts";
 import { isAutomatedManager, matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
+import { type IgnoreMarkScope, readIgnoreMarkRules } from "./ignore-mark.ts";
 import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
 import { findTakenOverPaths, isLeftAtZero } from "./operator-fields.ts";
@@ -59,6 +60,7 @@ export interface UnmanagedPathInputs {
   readonly autoscalerListErrors: ReadonlyMap<string, readonly string[]>;
   readonly configuredAutoscalers?: readonly AutoscalerEntry[] | undefined;
   readonly ignore: readonly IgnoreRule[];
+  readonly ignoreMarks?: IgnoreMarkScope | undefined;
   readonly nowMs: number;
   /** The `specReplicasPath` of each CRD's scale subresource, as a pointer, by `Kind.group`. */
   readonly replicasPaths?: ReadonlyMap<string, string> | undefined;
@@ -133,7 +135,7 @@ function findPaths(
   memos: Memos | undefined,
 ): UnmanagedPaths {
   const { live, formerOperators = [] } = object;
-  const rules = inputs.ignore.filter(
+  const rules = [...inputs.ignore, ...readIgnoreMarkRules(object.body, inputs.ignoreMarks)].filter(
     (rule) =>
       inputs.nowMs < (rule.untilMs ?? Infinity) &&
       selectsObject(rule, object, memos) &&

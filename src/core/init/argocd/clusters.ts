@@ -1,4 +1,3 @@
-import { READ_KEY } from "../../compat/argocd/settings.ts";
 import {
   type ArgoCluster,
   findClusterSecret,
@@ -120,10 +119,12 @@ function findSecret(
 }
 
 function copySettings({ objects, tracking }: ArgoInstallation["live"]): JsonObject {
-  const { data = {} } = objects.find(({ type }) => type === "settings") ?? {};
+  const { data = {}, unreadKeys = [] } = objects.find(({ type }) => type === "settings") ?? {};
   return {
     ...tracking,
-    ...Object.fromEntries(Object.entries(data).filter(([key]) => READ_KEY.test(key))),
+    ...data,
+    // An agent that cannot read `argocd-cm` must still warn of these.
+    ...Object.fromEntries(unreadKeys.map((key) => [key, "(not copied)"])),
   };
 }
 

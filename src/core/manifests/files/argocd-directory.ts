@@ -18,6 +18,7 @@ export interface DirectorySettings {
   readonly recurse?: boolean | undefined;
   readonly include?: string | undefined;
   readonly exclude?: string | undefined;
+  readonly disableExtensionFilter?: boolean | undefined;
   readonly build?: "helm" | "kustomize" | undefined;
   readonly application?: string | undefined;
 }
@@ -40,11 +41,12 @@ export function selectFromTexts(
 
 /**
  * Selects the files that Argo CD reads in a folder: its own kustomization or chart, or else plain
- * manifests. `recurse`, `include` and `exclude` force plain manifests.
+ * manifests. Each setting that selects files forces plain manifests.
  */
 function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
-  const { recurse = false, include, exclude, build } = settings;
-  const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
+  const { recurse = false, include, exclude, build, disableExtensionFilter = false } = settings;
+  const forcesPlainManifests =
+    recurse || disableExtensionFilter || (include ?? exclude) !== undefined;
   return (entries, folder, textOf) => {
     const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
@@ -77,17 +79,21 @@ function argoDirectoryFilter(settings: DirectorySettings): FolderFilter {
     );
     const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
     if (problems.length > 0) return { entries: overrides, problems };
-    return { entries: [...overrides, ...entriesToRead], problems };
+    return {
+      entries: [...overrides, ...entriesToRead],
+      problems,
+      areAllManifests: disableExtensionFilter,
+    };
   };
 }
 
 function isSelectedManifest(
   path: string,
-  { recurse, include, exclude }: DirectorySettings,
+  { recurse, include, exclude, disableExtensionFilter }: DirectorySettings,
 ): boolean {
   return (
     (recurse === true || !path.includes("/")) &&
-    MANIFEST_FILE.test(path) &&
+    (disableExtensionFilter === true || MANIFEST_FILE.test(path)) &&
     !CHART_FILE.test(path) &&
     !OVERRIDE_FILE.test(path) &&
     (include === undefined || matchesGlob(include, path)) &&

@@ -51,7 +51,12 @@ export type FolderFilter = (
   entries: readonly WalkedEntry[],
   folder: string,
   textOf: SelectOptions["textOf"],
-) => { readonly entries: readonly WalkedEntry[]; readonly problems: readonly Problem[] };
+) => {
+  readonly entries: readonly WalkedEntry[];
+  readonly problems: readonly Problem[];
+  /** Whether the entries are read as manifests, whatever their extension. */
+  readonly areAllManifests?: boolean;
+};
 
 /**
  * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
@@ -152,15 +157,19 @@ function explainSubmodule({ path }: TreeEntry, { submoduleRefusals }: SelectOpti
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
   const { walked, ignoredPaths, ignoreProblems } = walk(folder, tree, options);
-  const { entries = walked, problems = [] } =
-    options.filter === undefined ? {} : options.filter(walked, folder, options.textOf);
+  const {
+    entries = walked,
+    problems = [],
+    areAllManifests,
+  } = options.filter === undefined ? {} : options.filter(walked, folder, options.textOf);
+  const isManifest = areAllManifests === true ? () => true : hasManifestExtension;
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
   const markedFolders = findFoldersWithBuildFile(files, options);
   const { kustomizations, others: otherBuildFiles } = findBuilds(files, markedFolders, options);
   const limitErrors = [
-    ...findLimitProblems(files.filter(hasManifestExtension).length, FILES_MAX, "files"),
+    ...findLimitProblems(files.filter(isManifest).length, FILES_MAX, "files"),
     ...findLimitProblems(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
@@ -197,7 +206,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
   const buildFolders = new Set(builds.map(({ path }) => folderOf(path)));
   return {
     folder,
-    plain: standaloneFiles.filter(hasManifestExtension),
+    plain: standaloneFiles.filter(isManifest),
     builds,
     overrides: files.filter(
       ({ path }) =>
@@ -205,7 +214,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
         (buildFolders.has(folderOf(path)) || !isInsideAny(path, markedFolders)),
     ),
     unrecognized: standaloneFiles.filter(
-      (file) => !hasManifestExtension(file) && !isNonManifestFile(file.path),
+      (file) => !isManifest(file) && !isNonManifestFile(file.path),
     ),
     unread: [
       ...ownEntries.flatMap((each) => describeUnreadEntry(each, options)),

@@ -32,6 +32,7 @@ import {
 } from "../../drift/ownership/rules/preserved-paths.ts";
 import { type FieldTransfer, planTransfer } from "../../drift/ownership/transfer.ts";
 import { describeRetainedPaths } from "../../drift/ownership-drift.ts";
+import { readIgnoreMarkRules } from "../../drift/unmanaged/ignore-mark.ts";
 import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { kindKey, type ObjectKey } from "../../model/object/object-id.ts";
@@ -205,9 +206,9 @@ function findDroppedIgnoredPaths(
   { desired, live }: CandidateWrite & { readonly live: JsonObject },
   { rules }: Snapshot,
 ): FieldSet {
-  if (lastApplied.kind !== "known" || !rules.ignore.some(({ driftOnly }) => driftOnly === true)) {
-    return EMPTY_SET;
-  }
+  if (lastApplied.kind !== "known") return EMPTY_SET;
+  const own = readIgnoreMarkRules(lastApplied.desired.body, rules.ignoreMarks);
+  if (![...rules.ignore, ...own].some(({ driftOnly }) => driftOnly === true)) return EMPTY_SET;
   const bodies = { before: lastApplied.desired.body, after: desired.body, live };
   return findOwnerlessDroppedPaths(readManagerEntries(live).entries, bodies);
 }

@@ -1,4 +1,7 @@
-import { hasIgnoreHealthMark } from "../../catalogue/protections/health-mark.ts";
+import {
+  hasIgnoreHealthMark,
+  hasSkipHealthOption,
+} from "../../catalogue/protections/health-mark.ts";
 import { leavesOf } from "../../drift/ownership/fields/field-set.ts";
 import { isOwnEntry, readManagerEntries } from "../../drift/ownership/fields/manager-entry.ts";
 import { formatPath } from "../../drift/ownership/fields/path.ts";
@@ -55,6 +58,7 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     isRecreated: item?.isRecreated === true,
     hasNothingToRun: item?.jobOutcome === "complete",
     isHealthIgnored: isHealthIgnored(item, context.snapshot),
+    skipsHealthCheck: skipsHealthCheck(item, context.snapshot),
     hookVerdict: item?.hook?.verdict,
     ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isNeverUpdated || isSyncedByOthers ? { isDrifted: false } : {}),
@@ -77,6 +81,11 @@ const VERSION_PATH = /\/(?:image|version)$/;
 export function isHealthIgnored(item: ObjectState | undefined, { rules }: Snapshot): boolean {
   if (item === undefined || item.manifest.hook !== undefined) return false;
   return hasIgnoreHealthMark(item.manifest.body, rules.profile);
+}
+
+function skipsHealthCheck(item: ObjectState | undefined, { rules }: Snapshot): boolean {
+  if (item === undefined || item.manifest.hook !== undefined) return false;
+  return hasSkipHealthOption(item.manifest.body, rules.profile);
 }
 
 /** Failing pods, or a wait for `stableFor`, a check or a recovery. No such wait holds a rollback. */

@@ -130,6 +130,7 @@ export function findUnmanagedPathInputs({
     configuredAutoscalers: rules.autoscalers,
     replicasPaths: autoscalers.replicasPaths,
     ignore: rules.ignore,
+    ignoreMarks: rules.ignoreMarks,
     ownership: rules,
     nowMs,
   };

@@ -4,6 +4,7 @@ import type { AutoscalerEntry, NeverRecreateEntry } from "../../catalogue/schema
 import type { TransferredAddition } from "../../drift/attribution.ts";
 import { type FightRules, NO_FIGHTS, type ObjectFights } from "../../drift/fights/fight.ts";
 import type { AllowRule, OwnershipRules } from "../../drift/ownership/rules/allow-rules.ts";
+import type { IgnoreMarkScope } from "../../drift/unmanaged/ignore-mark.ts";
 import type { OperatorResources } from "../../drift/unmanaged/operator-fields.ts";
 import type { IgnoreRule } from "../../drift/unmanaged/unmanaged-path.ts";
 import type { WatchedHistory } from "../../drift/watched-edits.ts";
@@ -76,6 +77,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly revertPaths: readonly string[];
   /** Paths that other clients may set, even if Git sets them too. */
   readonly ignore: readonly IgnoreRule[];
+  /** Set if a manifest's annotation can name more such paths. */
+  readonly ignoreMarks?: IgnoreMarkScope | undefined;
   readonly associations: readonly Association[];
   /** The configured health rules and version paths, by kind. */
   readonly health: HealthRules;

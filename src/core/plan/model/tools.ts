@@ -14,6 +14,8 @@ export interface ToolRules {
   readonly helmRelease?: { readonly name: string; readonly namespace: string };
   /** Whether a live object is a tool's custom resource or part of its installation. */
   readonly owns: (live: JsonObject) => boolean;
-  /** Why an Application leaves objects of this kind alone; `undefined` if it does not. */
+  /** Why an Application leaves this object alone; `undefined` if it does not. */
   readonly explainExclusion?: (live: JsonObject) => string | undefined;
+  /** Set if an Application leaves out some manifests because of their labels. */
+  readonly hasSelectors?: true;
 }

@@ -29,9 +29,9 @@ import { findOtherGitOpsTool } from "./owner.ts";
 export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReason | undefined {
   const { desired, rules } = snapshot;
   const key = objectKey(idOf(object));
-  if (desired.skipped?.has(key) === true) {
-    const alternative = rules.profile.hookNames === "exact" ? ", or with an unknown hook" : "";
-    return { reason: `Git marks it with argocd.argoproj.io/hook: Skip${alternative}` };
+  const exclusion = rules.tools?.explainExclusion?.(object);
+  if (desired.skipped?.has(key) === true && exclusion === undefined) {
+    return { reason: explainSkipInGit(rules) };
   }
   const movingTo = findStackWithKey(key, snapshot)?.name;
   if (movingTo !== undefined) return { reason: `it is moving to stack ${movingTo}`, movingTo };
@@ -40,7 +40,6 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
     const reason = "it belongs to Flux or Argo CD, so it is released instead";
     return { reason, keptAs: "released" };
   }
-  const exclusion = rules.tools?.explainExclusion?.(object);
   if (exclusion !== undefined) {
     return { reason: `${exclusion}, so it is released instead`, keptAs: "released" };
   }
@@ -228,4 +227,13 @@ export function findPruneAnnotationError(object: JsonObject): string | undefined
   const value = annotationOf(object, key);
   if (value === undefined || value === "disabled") return undefined;
   return `annotation ${key} is "${maskedExcerpt(value)}", expected "disabled" or none; the object is not deleted while the annotation is set`;
+}
+
+function explainSkipInGit({ profile, tools }: Snapshot["rules"]): string {
+  const marks = [
+    "argocd.argoproj.io/hook: Skip",
+    ...(profile.hookNames === "exact" ? ["an unknown hook"] : []),
+    ...(tools?.hasSelectors ? ["labels that do not match resource.selectors in argocd-cm"] : []),
+  ];
+  return `Git marks it with ${marks.join(", or with ")}`;
 }

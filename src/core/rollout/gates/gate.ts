@@ -52,7 +52,7 @@ function evaluateOwnGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): GateR
   if (target.error !== undefined) return rejectedGate(resolvedEdge, target.error);
   if (canSkipWaiting(resolvedEdge)) return OPEN;
   if (edge.externalKind !== "") return externalGate(resolvedEdge, gate);
-  if (target.isHealthIgnored === true && !isDeclaredOrder(edge) && gate.kind !== "range") {
+  if (gate.kind !== "range" && ignoresReadiness(resolvedEdge)) {
     return gateOfVerdict(resolvedEdge, assessExists(target), "exists");
   }
   switch (gate.kind) {
@@ -107,6 +107,13 @@ export function rolledOutGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): 
  */
 function isDeclaredOrder({ origin, gate }: Edge): boolean {
   return /\b(?:annotation|hook):/.test(origin) || gate.kind === "lockstep";
+}
+
+/** Any annotation but a sync wave names its target, and so still waits for one with `SkipHealthCheck`. */
+function ignoresReadiness({ edge, endpoint }: ResolvedEdge): boolean {
+  if (endpoint.isHealthIgnored === true && !isDeclaredOrder(edge)) return true;
+  const namesTarget = /\bannotation:(?!argocd\.argoproj\.io\/sync-wave)/.test(edge.origin);
+  return endpoint.skipsHealthCheck === true && !namesTarget;
 }
 
 function withReservation({ edge, endpoint }: ResolvedEdge, verdict: Verdict): Verdict {

@@ -138,6 +138,7 @@ test.each([
   ["{{ .path.typo | default 1 }}", "there is no parameter .path.typo"],
   ["{{ if .path }}", 'the template "{{ if .path }}" fails: unexpected EOF'],
   ["{{ upper .path }}", "fails: wrong type for value"],
+  ['{{ tpl "a" . }}', "calls tpl, which is not supported"],
   ['{{ env "HOME" }}', 'function "env" not defined'],
   ['{{ lookup "v1" "Secret" "" "" }}', 'function "lookup" not defined'],
   ['{{ getHostByName "localhost" }}', 'function "getHostByName" not defined'],

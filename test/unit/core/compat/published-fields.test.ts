@@ -31,13 +31,13 @@ describe.each(TABLES)("the table of %s", (kind, table) => {
     expect(uncovered).toEqual([]);
   });
 
-  test("marks exactly the unpublished fields as those of older API versions", () => {
+  test("marks exactly the unpublished fields as those of older API versions or of a release candidate", () => {
     const published = readPublishedFields(kind);
     const unpublished = paths.filter(
       (path) => !published.some((field) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
     );
     expect(unpublished).toEqual(
-      paths.filter((path) => table[path]?.isOnlyInOlderVersions === true),
+      paths.filter((path) => table[path]?.isOnlyInOlderVersions ?? table[path]?.isUnreleased),
     );
   });
 });

@@ -98,6 +98,19 @@ describe("the switch from Argo CD", () => {
     expect(valueAt(world.get("set"), "spec", "preservedFields")).toBeUndefined();
   });
 
+  test.each<[JsonObject, JsonObject, number]>([
+    [{ rolledBackRevision: "abc" }, {}, 1],
+    [{ rolledBackRevisions: ["abc", "1.0.0"] }, { rollbackAware: true }, 1],
+    [{ rolledBackRevision: "abc" }, { rollbackAware: false }, 0],
+    [{ rolledBackRevision: "", rolledBackRevisions: [] }, { rollbackAware: true }, 0],
+  ])("the status %j with automated sync %j gives %i obstacles", (status, automated, count) => {
+    const world = openArgo();
+    world.merge("shop", "status", status);
+    world.merge("shop", "spec", { syncPolicy: { automated } });
+    const obstacle = { where: "shop", expected: expect.stringContaining("lockstep suspend shop") };
+    expect(findObstaclesForward(world.scope())).toMatchObject(count === 0 ? [] : [obstacle]);
+  });
+
   test("refuses if the set's parent would undo that", () => {
     const world = openArgo();
     world.merge("set", "spec", { preservedFields: { annotations: ["other"] } });

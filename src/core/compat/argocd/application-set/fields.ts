@@ -72,6 +72,7 @@ export const APPLICATION_SET_FIELDS: FieldTable = {
   "spec.generators.merge.generators": NESTED,
   "spec.generators.merge.mergeKeys": honoured(),
   "spec.generators.merge.template": TEMPLATE,
+  "spec.generators.oci": NEEDS_EXTERNAL_SERVICE,
   "spec.generators.plugin": NEEDS_EXTERNAL_SERVICE,
   ...PULL_REQUEST_FIELDS,
   "spec.generators.scmProvider": NEEDS_EXTERNAL_SERVICE,

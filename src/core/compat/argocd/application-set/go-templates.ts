@@ -31,13 +31,8 @@ const TOKEN = new RegExp(
   "gu",
 );
 
-/** Helm functions that read the cluster or DNS, or that would run template text that was not rewritten. */
-const REFUSED_FUNCTIONS: ReadonlySet<string> = new Set([
-  "getHostByName",
-  "include",
-  "lookup",
-  "tpl",
-]);
+/** Helm functions that read the cluster or DNS, or that would run a template that was not rewritten. */
+const REFUSED_FUNCTIONS: ReadonlySet<string> = new Set(["getHostByName", "include", "lookup"]);
 
 const REPLACED_FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ["normalize", 'include "lockstep.normalize"'],
@@ -161,6 +156,11 @@ export class TemplateChart {
     // In Argo CD, `index` returns "" for a missing label or annotation. In Helm, `get` does that.
     if (labelIndex !== undefined) return "get";
     if (REFUSED_FUNCTIONS.has(token)) throw templateError(text, `function "${token}" not defined`);
+    if (token === "tpl") {
+      // Argo CD has it, but Helm would run its argument without the rewriting.
+      const what = `the template ${JSON.stringify(text.slice(0, 80))} calls tpl, which is not supported`;
+      throw new GeneratorError(what, "a template without tpl");
+    }
     if (slugify === undefined) return REPLACED_FUNCTIONS.get(token) ?? token;
     const name = `"lockstep.slugify.${length}.${isSmart}"`;
     const call = `include "lockstep.slugify" (dict "length" ${length} "isSmart" ${isSmart} "text" .)`;

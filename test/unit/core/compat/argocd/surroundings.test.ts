@@ -357,6 +357,11 @@ describe("repository Secrets", () => {
   });
 });
 
+function labelled(name: string, team: string, x: string): string {
+  const metadata = { name, labels: { team } };
+  return JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { x } });
+}
+
 describe("argocd-cm", () => {
   const EXCLUSION = {
     "resource.exclusions": "- { apiGroups: [''], kinds: [ConfigMap], clusters: ['*'] }",
@@ -416,6 +421,63 @@ describe("argocd-cm", () => {
     ["in the cluster, if Git has one", [settings({})], { live: [settings(EXCLUSION)] }],
   ])("does not count %s", async (_, objects, world) => {
     expect((await run([application("web"), ...objects], world)).values()).toEqual({ web: "1" });
+  });
+
+  const SELECTORS = {
+    "resource.selectors": "- { apiGroups: [''], kinds: [ConfigMap], selector: team=a }",
+  };
+
+  test("applies only the objects that its selectors match, and names the others", async () => {
+    const files = { "web/b.yaml": labelled("b", "a", "1") };
+    const agent = await run([application("web"), settings(SELECTORS)], { files });
+    expect(agent.values()).toEqual({ b: "1" });
+    expect(agent.statusText("web")).toContain("do not match resource.selectors");
+  });
+
+  test("neither updates nor prunes an object that stops matching only in Git", async () => {
+    const files = Object.fromEntries(
+      ["b", "c", "d"].map((name) => [`web/${name}.yaml`, labelled(name, "a", "1")]),
+    );
+    const agent = await run([application("web"), settings(SELECTORS)], { files });
+    await agent.push({ "web/b.yaml": labelled("b", "z", "2"), "web/c.yaml": null });
+    await agent.clock.advance(60_000);
+    expect(agent.values()).toEqual({ b: "1", d: "1" });
+    expect(agent.statusOf("web")?.inSync).toBe(true);
+  });
+
+  test.each<[JsonObject, string]>([
+    [{ "resource.future": "hunter2" }, "resource.future"],
+    [{ "future.enabled": "false" }, "future.enabled"],
+    [{ "helm.enable": "false" }, "helm.enable"],
+    [
+      { "application.sync.impersonation.enabled": "true" },
+      "application.sync.impersonation.enabled",
+    ],
+    [{ "resource.exclusions": "- { kinds: [Pod], names: [a] }" }, "names in resource.exclusions"],
+    [{ "resource.customizations": "Pod: { future: a }" }, "future in resource.customizations"],
+    [
+      { "resource.customizations.ignoreDifferences.Pod": "cel: [a]" },
+      "cel in ignoreDifferences of Pod",
+    ],
+  ])("names %j without its value, and holds nothing", async (data, name) => {
+    const agent = await run([application("web")], { live: [settings(data)] });
+    expect(agent.statusText("prod")).toContain(`Lockstep ignores ${name}`);
+    expect(agent.statusText("prod")).not.toContain("hunter2");
+    expect(agent.values()).toEqual({ web: "1" });
+  });
+
+  test("says nothing of keys for the UI and logins, or of default values", async () => {
+    const keys = `url admin.enabled accounts.alice dex.config oidc.config ui.bannercontent exec.enabled
+      timeout.reconciliation server.rbac.log.enforce.enable application.instanceLabelKey resource.links
+      resource.customizations.ignoreResourceUpdates.all resource.customizations.actions.apps_Deployment`;
+    const data = {
+      ...Object.fromEntries(keys.split(/\s+/).map((key) => [key, "x"])),
+      "application.sync.impersonation.enabled": "false",
+      "helm.enable": "true",
+      "kustomize.buildOptions": "",
+    };
+    const agent = await run([application("web"), settings(data)]);
+    expect(agent.statusText("prod")).not.toContain("Lockstep ignores");
   });
 
   test("gives each Application its ignore rules, and names what is not honoured", async () => {

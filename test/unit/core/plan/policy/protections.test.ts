@@ -145,6 +145,13 @@ test.each(
   annotations | kapp.k14s.io/versioned | x | is for another tool
   annotations | kluctl.io/ignore-diff-field-2 | spec | is for another tool
   annotations | argocd.argoproj.io/compare-options | IgnoreExtraneous | is for another tool
+  annotations | argocd.argoproj.io/ignore-restart-policy | true | is for another tool
+  annotations | argocd.argoproj.io/from-the-future | true | is for another tool
+  annotations | future.argocd.argoproj.io/x | true | is for another tool
+  annotations | helm.toolkit.fluxcd.io/future | disabled | is for another tool
+  labels | ${FLUX}/future | disabled | is for another tool
+  annotations | reconcile.fluxcd.io/future | x | is for another tool
+  annotations | fluxcd.controlplane.io/recreateOnFailure | enabled | is for another tool
 `),
 )(
   "in %s, %s: %s protects nothing and gives a warning",
@@ -156,6 +163,33 @@ test.each(
     ]);
   },
 );
+
+test.each(
+  parseTable(`
+  annotations | argocd.argoproj.io/tracking-id | web:/ConfigMap:shop/a
+  annotations | argocd.argoproj.io/refresh | hard
+  annotations | argocd.argoproj.io/manifest-generate-paths | .
+  annotations | link.argocd.argoproj.io/external-link | https://shop.example
+  annotations | notifications.argoproj.io/subscribe.on-deployed.slack | shop
+  annotations | rollout.argoproj.io/revision | 1
+  annotations | reconcile.fluxcd.io/requestedAt | now
+  annotations | event.toolkit.fluxcd.io/summary | shop
+  annotations | notfluxcd.io/x | y
+  annotations | ${SYNC_OPTIONS} | SkipHealthCheck=true
+  labels | helm.toolkit.fluxcd.io/name | web
+  labels | argocd.argoproj.io/region | east
+`),
+)("in %s, %s: %s gives no warning", (field, key = "", value = "") => {
+  expect(findMarkWarnings({ metadata: { [field]: { [key]: value } } })).toEqual([]);
+});
+
+test("SkipHealthCheck on a hook gives a warning", () => {
+  const annotations = {
+    "argocd.argoproj.io/hook": "PreSync",
+    [SYNC_OPTIONS]: "SkipHealthCheck=true",
+  };
+  expect(findMarkWarnings({ metadata: { annotations } })).toHaveLength(1);
+});
 
 test("an unsupported protection gives a warning in Git and on the live object", () => {
   const metadata = { annotations: { "helm.toolkit.fluxcd.io/driftDetection": "disabled" } };

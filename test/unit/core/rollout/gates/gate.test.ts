@@ -321,3 +321,13 @@ test.each([
     }
   },
 );
+
+test.each([
+  ["annotation:argocd.argoproj.io/sync-wave", false],
+  ["structure:ConfigMap, hook:post", false],
+  ["annotation:argocd.argoproj.io/sync-wave, annotation:lockstep.dev/after", true],
+])("an unready object with SkipHealthCheck holds an edge of %s: %s", (origin, holds) => {
+  const target = { ...rollingDeployment, skipsHealthCheck: true };
+  const result = formatGateResult("rolled-out", target, { edgeOverrides: { origin } });
+  expect(result !== "open").toBe(holds);
+});
