@@ -1,5 +1,6 @@
 import { explainCondition } from "../../catalogue/expression/description.ts";
 import { type JsonObject, listAt, textAt, valueAt } from "../../model/object/json.ts";
+import { findOutdatedContainer } from "../pods/outdated-containers.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
   conditionOf,
@@ -48,13 +49,18 @@ export function assessPod({ object }: RolloutStatus): Verdict {
   }
 }
 
-/** A running Pod is ready when its Ready condition is true and it is not being resized. */
+/** A running Pod is ready when its Ready condition is true, and its size and images are those of its spec. */
 function assessRunning(body: JsonObject): Verdict {
   const resizeConditionType = RESIZE_CONDITIONS.find(
     (type) => conditionStatus(body, type) === "True",
   );
   if (resizeConditionType !== undefined) {
     return waiting("RollingOut", formatCondition(body, resizeConditionType));
+  }
+  const outdated = findOutdatedContainer(body);
+  if (outdated !== undefined) {
+    const { name, reportedImage, image } = outdated;
+    return waiting("RollingOut", `container ${name} still runs ${reportedImage}, not ${image}`);
   }
   return requireCondition(body, "Ready");
 }

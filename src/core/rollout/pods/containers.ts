@@ -159,6 +159,11 @@ export function terminationMessageOf(pod: JsonObject, container: string): string
   return textAt(lastExitOf(findNamed(statusesOf(pod), container)), "message") ?? "";
 }
 
+/** One of the node's names for the image that a container last ran. It may be another tag than the spec has. */
+export function reportedImageOf(pod: JsonObject, container: string): string {
+  return textAt(findNamed(statusesOf(pod), container), "image") ?? "";
+}
+
 /** Removes the kubelet's `pod=<name>_<namespace>(<uid>)` from a message about a known pod. */
 export function withoutPodId(message: string): string {
   return message.replace(/ (?:in pod |pod=)[\w.-]{1,320}\([\da-f-]{36}\)$/, "");
