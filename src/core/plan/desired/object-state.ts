@@ -66,7 +66,7 @@ import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
 import { withRaisedTtl } from "./job-ttl.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
-import { withApplicableBodies } from "./unset-fields.ts";
+import { withApplicableBodies, withClaimBinding } from "./unset-fields.ts";
 
 /** What Lockstep last applied to the object. */
 export type LastApplied =
@@ -366,7 +366,11 @@ function buildDesiredObjects(
     of: Manifest,
     writers: readonly string[],
   ): DesiredObject {
-    const applicable = memos.call(withApplicableBodies, desired);
+    const applicable = withClaimBinding(
+      memos.call(withApplicableBodies, desired),
+      live,
+      rules.manager,
+    );
     const withPath = withSourcePath(withRaisedTtl(applicable, of, live), of, snapshot);
     return withSharedMark(withDataWriters(withPath, writers), sharing?.isMarked === true);
   }

@@ -1,3 +1,5 @@
+import { isOwnPath } from "../../drift/ownership/field-owners.ts";
+import { fieldPath } from "../../drift/ownership/fields/path.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -8,6 +10,7 @@ import {
 } from "../../model/object/json.ts";
 import { isBuiltInKind, isCrd } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
+import { kindKey } from "../../model/object/object-id.ts";
 import type { DesiredObject } from "./desired-object.ts";
 
 /**
@@ -90,4 +93,30 @@ function withoutNullLimits(resources: JsonObject): JsonObject {
   return kept.length === Object.keys(limits).length
     ? resources
     : { ...resources, limits: Object.fromEntries(kept) };
+}
+
+/** The cluster chooses these if a claim leaves them out, and they can never be unset. */
+const CLAIM_BINDING_FIELDS: readonly string[] = ["storageClassName", "volumeName"];
+
+/**
+ * Keeps the class and volume of a claim whose manifest has stopped setting them, also to null. An
+ * apply without them would remove those that we own, and the API server would refuse it.
+ */
+export function withClaimBinding(
+  desired: DesiredObject,
+  live: JsonObject | undefined,
+  manager: string,
+): DesiredObject {
+  if (live === undefined || kindKey(idOf(live)) !== "PersistentVolumeClaim") return desired;
+  const kept = Object.entries(objectAt(live, "spec") ?? {}).filter(
+    ([name]) =>
+      CLAIM_BINDING_FIELDS.includes(name) &&
+      valueAt(desired.body, "spec", name) === undefined &&
+      isOwnPath(live, fieldPath(["spec", name]), manager),
+  );
+  if (kept.length === 0) return desired;
+  function withKept(body: JsonObject): JsonObject {
+    return { ...body, spec: { ...objectAt(body, "spec"), ...Object.fromEntries(kept) } };
+  }
+  return { ...desired, body: withKept(desired.body), expected: withKept(desired.expected) };
 }

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { withoutUnsetFields } from "../../../../../src/core/plan/desired/unset-fields.ts";
+import {
+  withClaimBinding,
+  withoutUnsetFields,
+} from "../../../../../src/core/plan/desired/unset-fields.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const POD = { apiVersion: "v1", kind: "Pod" };
@@ -27,4 +30,22 @@ test.each([
   },
 ])("the empty values of a $kind stay, where they may count", (body) => {
   expect(withoutUnsetFields(body)).toBe(body);
+});
+
+test.each([
+  ["keeps the class that we own", "lockstep", {}, { storageClassName: "standard" }],
+  ["leaves out a class that we do not own", "helm", {}, {}],
+  ["gets the class that Git names", "lockstep", { storageClassName: "" }, { storageClassName: "" }],
+])("the apply of a claim %s", (_, manager, spec, sent) => {
+  const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim" };
+  const fieldsV1 = { "f:spec": { "f:storageClassName": {} } };
+  const entry = { manager, operation: "Apply", apiVersion: "v1", fieldsType: "FieldsV1", fieldsV1 };
+  const live = {
+    ...claim,
+    metadata: { name: "data", managedFields: [entry] },
+    spec: { storageClassName: "standard", volumeName: "pvc-1" },
+  };
+  const body = { ...claim, spec };
+  const desired = { body, created: body, expected: body, hash: "", createdHash: "", revision: "" };
+  expect(withClaimBinding(desired, live, "lockstep").body).toEqual({ ...claim, spec: sent });
 });
