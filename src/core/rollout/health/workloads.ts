@@ -1,7 +1,7 @@
 import { countText } from "../../model/base/text.ts";
 import { type JsonObject, numberAt, textAt, valueAt } from "../../model/object/json.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
-import { findPodRevisions, type PodRevisions } from "../pods/revisions.ts";
+import { findPodRevisions, identifyRevision, type PodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import {
   conditionOf,
@@ -28,14 +28,12 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
   const requireCount = createCountCheck(object, desiredCount);
-  const isOverdue =
-    textAt(conditionOf(object, "Progressing"), "reason") === "ProgressDeadlineExceeded";
   const pods = findPodRevisions(rollout);
   const surgeCount = (statusCount(object, "replicas") ?? 0) - desiredCount;
   const surgeText = `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`;
   const isPaused = valueAt(object, "spec", "paused") === true;
   const verdict = firstNotOk([
-    isOverdue ? failed(formatCondition(object, "Progressing")) : OK,
+    isOverdue(rollout) ? failed(formatCondition(object, "Progressing")) : OK,
     assessRevisions(pods, desiredCount),
     requireCount("replicas", "created", "RollingOut"),
     requireCount("updatedReplicas", "updated", "RollingOut"),
@@ -47,6 +45,18 @@ export function assessDeployment(rollout: RolloutStatus): Verdict {
     assessPodReadiness(pods, desiredCount),
   ]);
   return isPaused && verdict.kind !== "ok" ? PAUSED : verdict;
+}
+
+/**
+ * After an undo, the controller keeps the condition until it sees progress. Only the message tells which ReplicaSet
+ * it is about.
+ * @see https://github.com/kubernetes/kubernetes/issues/49637
+ */
+function isOverdue(rollout: RolloutStatus): boolean {
+  const condition = conditionOf(rollout.object, "Progressing");
+  if (textAt(condition, "reason") !== "ProgressDeadlineExceeded") return false;
+  const [, named] = /^ReplicaSet "([^"]+)"/.exec(textAt(condition, "message") ?? "") ?? [];
+  return named === undefined || ["", named].includes(identifyRevision(rollout));
 }
 
 const PAUSED: Verdict = {

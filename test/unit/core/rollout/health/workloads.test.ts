@@ -123,6 +123,14 @@ describe("Deployment health", () => {
       },
       "failed: Progressing is False: ProgressDeadlineExceeded: timed out",
     ],
+    [
+      "the deadline was that of a revision which has been undone",
+      {
+        pods: [NEW, OLD],
+        status: `{conditions: [{type: Progressing, status: "False", reason: ProgressDeadlineExceeded, message: 'ReplicaSet "undone" has timed out progressing.'}]}`,
+      },
+      "RollingOut: 1 of 3 pods updated, 1 old pod remaining",
+    ],
   ])("%s", (_name, workloadOptions, expected) => {
     expect(healthOf(workload("Deployment", "9.1.0", workloadOptions))).toBe(expected);
   });
