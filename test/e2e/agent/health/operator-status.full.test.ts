@@ -117,7 +117,7 @@ const CASES = [
   [
     THING_KIND,
     "waiting | | phase: Ready, conditions: [{type: Degraded, status: true}]",
-    "unexpected type",
+    "Degraded is True",
     "| Ready=True",
   ],
   [

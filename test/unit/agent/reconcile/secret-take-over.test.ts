@@ -13,11 +13,15 @@ function secret(data: JsonObject): JsonObject {
   return { apiVersion: "v1", kind: "Secret", metadata: { name: "app", namespace: "shop" }, data };
 }
 
-async function takeOver(inGit: JsonObject, config: readonly string[] = []) {
+async function takeOver(
+  inGit: JsonObject,
+  config: readonly string[] = [],
+  manager = "kubectl-patch",
+) {
   const fake = openFakeStack({ config });
   const { clock, cluster, reconciler, source } = fake;
   const created = { ...secret({}), metadata: { name: "app", namespace: "shop", uid: "1" } };
-  cluster.put(editObject(created, "kubectl-patch", { data: { ...USER, ...KEY } }));
+  cluster.put(editObject(created, manager, { data: { ...USER, ...KEY } }));
   source.commit({ "a.yaml": configMapText("a", "1"), "app.yaml": JSON.stringify(secret(inGit)) });
   runFakeStack(fake);
   await clock.advance(10_000);
@@ -46,9 +50,15 @@ test("a take-over that would remove a key holds only that Secret, until it is co
 
 test.each([
   ["Git has every key", { ...USER, ...KEY }, []],
+  [
+    "kubectl apply has created it with Git's keys",
+    { ...USER, ...KEY },
+    [],
+    "kubectl-client-side-apply",
+  ],
   ["a rule ignores the key", USER, ["ignore: [{ kinds: [Secret], path: /data/encryptionKey }]"]],
-])("a Secret is taken over unasked if %s", async (_, inGit, config) => {
-  const { keys, reconciler } = await takeOver(inGit, config);
+])("a Secret is taken over unasked if %s", async (_, inGit, config, manager) => {
+  const { keys, reconciler } = await takeOver(inGit, config, manager);
   expect(reconciler.status.inSync).toBe(true);
   expect(keys()).toContain("encryptionKey");
 });

@@ -15,7 +15,10 @@ export function checkSecretKeys(subject: WriteSubject): ApplyCheck {
   const { live, lastApplied, isMember, mode } = item;
   if (live === undefined || !isSecret(live) || isMember || lastApplied.kind !== "none") return PASS;
   if (mode.mode === "observe" || isRevisionConfirmed(context.snapshot)) return PASS;
+  const inGit = objectAt(item.manifest.body, "data") ?? {};
   const removed = Object.keys(objectAt(live, "data") ?? {}).filter((key) => {
+    // The keys of a client-side apply are transferred even if they stay.
+    if (Object.hasOwn(inGit, key)) return false;
     const path = ["data", key].map((name) => ({ kind: "field", name }) as const);
     return drift.transfers.some(({ paths }) => hasPath(paths, path));
   });
