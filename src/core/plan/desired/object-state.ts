@@ -66,7 +66,12 @@ import { findDeletedJobOutcome, withDeletedJobResult } from "./job-result.ts";
 import { withRaisedTtl } from "./job-ttl.ts";
 import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
-import { withApplicableBodies, withClaimBinding } from "./unset-fields.ts";
+import {
+  hasUnsetKeys,
+  withApplicableBodies,
+  withClaimBinding,
+  withoutAbsentKeys,
+} from "./unset-fields.ts";
 
 /** What Lockstep last applied to the object. */
 export type LastApplied =
@@ -366,8 +371,9 @@ function buildDesiredObjects(
     of: Manifest,
     writers: readonly string[],
   ): DesiredObject {
+    const pruned = memos.call(withApplicableBodies, desired);
     const applicable = withClaimBinding(
-      memos.call(withApplicableBodies, desired),
+      live && memos.call(hasUnsetKeys, pruned) ? withoutAbsentKeys(pruned, live) : pruned,
       live,
       rules.manager,
     );

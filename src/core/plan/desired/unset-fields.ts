@@ -5,6 +5,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  listAt,
   objectAt,
   valueAt,
 } from "../../model/object/json.ts";
@@ -93,6 +94,50 @@ function withoutNullLimits(resources: JsonObject): JsonObject {
   return kept.length === Object.keys(limits).length
     ? resources
     : { ...resources, limits: Object.fromEntries(kept) };
+}
+
+/** Whether a built-in object still has a null, which is then in a map whose keys the user chooses. */
+export function hasUnsetKeys({ created }: DesiredObject): boolean {
+  return isBuiltInKind(created) && !isCrd(idOf(created)) && hasNull(created);
+}
+
+function hasNull(value: Json): boolean {
+  return value === null || (typeof value === "object" && Object.values(value).some(hasNull));
+}
+
+/**
+ * Leaves out each key without a value that the live object lacks. A create stores it as an empty value, but
+ * `kubectl apply` drops it, and adding it later would restart pods or narrow a selector. A pod may need a key of `data`, so that
+ * is added.
+ */
+export function withoutAbsentKeys(desired: DesiredObject, live: JsonObject): DesiredObject {
+  const [body, expected] = [dropAbsent(desired.body, live), dropAbsent(desired.expected, live)];
+  return { ...desired, body, expected };
+}
+
+function dropAbsent(object: JsonObject, live: Json | undefined): JsonObject {
+  const entries = Object.entries(object).flatMap(([name, value]): [string, Json][] => {
+    if (name === "data") return [[name, value]];
+    const current = valueAt(live, name);
+    return current === undefined && isUnset(value) ? [] : [[name, dropAbsentIn(value, current)]];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A null, or a map of nothing but nulls. An empty map may have a meaning, as in `emptyDir: {}`. */
+function isUnset(value: Json): boolean {
+  const members = isJsonObject(value) ? Object.values(value) : [];
+  return value === null || (members.length > 0 && members.every((each) => each === null));
+}
+
+function dropAbsentIn(value: Json, live: Json | undefined): Json {
+  if (!isJsonList(value)) return isJsonObject(value) ? dropAbsent(value, live) : value;
+  const items = listAt(live);
+  return value.map((item, index) => {
+    const name = valueAt(item, "name");
+    const current = name ? items.find((each) => valueAt(each, "name") === name) : items[index];
+    return dropAbsentIn(item, current);
+  });
 }
 
 /** The cluster chooses these if a claim leaves them out, and they can never be unset. */
