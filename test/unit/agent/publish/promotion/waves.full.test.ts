@@ -40,7 +40,7 @@ describe("in a busy repository", () => {
     expect(agent.promoted).toEqual([agent.firstCommit, commit]);
     expect(agent.notifications.findLast(({ event }) => event === "promoted")).toMatchObject({
       commit,
-      details: ["web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"],
+      details: ["tested before the promotion: web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"],
     });
   });
 
@@ -107,7 +107,7 @@ describe("in a busy repository", () => {
     await runSeconds(25, agent);
     expect(agent.forge.pulls.at(-1)).toMatchObject({
       title: expect.stringMatching(/^Promote \w{7} from demo: web$/),
-      body: expect.stringContaining("- `web`: `StatefulSet.apps/web/web` `1.0.0 → 1.1.0`"),
+      body: expect.stringContaining("- `web`: `StatefulSet.apps/web/web 1.0.0 → 1.1.0`"),
     });
     const events = agent.notifications.filter(({ event }) => event.startsWith("promot"));
     expect(events.map(({ event }) => event)).toEqual(["promotion-proposed", "promotion-proposed"]);
@@ -123,7 +123,10 @@ describe("in a busy repository", () => {
       events,
     );
     expect(agent.notifications.filter(({ event }) => event === "promoted")).toMatchObject([
-      { commit, details: ["web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"] },
+      {
+        commit,
+        details: ["tested before the promotion: web: StatefulSet.apps/web/web 1.0.0 → 1.1.0"],
+      },
     ]);
   });
 });
