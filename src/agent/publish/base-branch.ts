@@ -3,8 +3,9 @@ import { listPromotionSources } from "../../core/config/promotions.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /**
- * The branch that people write a top-level stack's files to. Nobody may commit to a branch that is promoted to, or the
- * next promotion would fail. The other clusters' status files tell of their promotions.
+ * The base branch for a top-level stack's pull requests. If its own branch is the target of a promotion, this is the
+ * source branch, because a commit on the target would block the next promotion. Promotions by other clusters are read
+ * from their status files.
  * @throws {SourceError}
  */
 export async function findBaseBranch(

@@ -125,7 +125,7 @@ function findProved(
   afterMs: number,
 ): RolloutRecord | string {
   const { watch } = status;
-  // Nobody would have seen a crash since the last agent stopped.
+  // Time since the last agent stopped does not count as healthy, because a crash would not have been recorded.
   const isUnwatched = watch?.state === "unwatched";
   const atMs = isUnwatched ? Date.parse(watch.asOf) : stack.setup.ports.clock.now();
   const proof = judgeRollouts({ status, records: stack.state.rollouts, atMs, afterMs });

@@ -5,8 +5,10 @@ import {
   type JsonObject,
   listAt,
   objectAt,
+  type PathSegment,
   textAt,
 } from "../../../core/model/object/json.ts";
+import { pointerOf } from "../../../core/model/object/pointer.ts";
 import type { ApiResponse } from "../http/client.ts";
 
 /** The API server names only one unknown field of a map at a time. */
@@ -53,7 +55,7 @@ export async function sendManifest(
   return response;
 }
 
-type Path = readonly (string | number)[];
+type Path = readonly PathSegment[];
 
 /** A key whose value is null or `{}`. */
 interface BlankMember {
@@ -87,7 +89,7 @@ function patternOf(path: Path): string {
     .slice(1);
 }
 
-function isIndex(step: Path[number]): boolean {
+function isIndex(step: PathSegment): boolean {
   return typeof step === "number";
 }
 
@@ -131,12 +133,6 @@ function emptyingPatch(body: JsonObject, maps: readonly BlankMember[]): readonly
       : [{ op: "replace", path: "/metadata/resourceVersion", value: version }]),
     ...maps.map(({ path }) => ({ op: "replace", path: pointerOf(path), value: {} })),
   ];
-}
-
-function pointerOf(path: Path): string {
-  return path
-    .map((step) => `/${String(step).replaceAll("~", "~0").replaceAll("/", "~1")}`)
-    .join("");
 }
 
 function withResourceVersionOf(live: JsonObject, body: JsonObject): JsonObject {

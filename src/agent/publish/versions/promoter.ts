@@ -230,7 +230,7 @@ export class VersionPromoter {
     return { kind: "close", comment: text, body: text, onDone: () => undefined };
   }
 
-  /** Versions that a user has merged or declined are not offered again, even if the target goes back. */
+  /** Records a merged or closed pull request, so that the next one needs a different set of versions. */
   #recordEnd(latest: PullRequest | undefined): void {
     const { offer } = this.#outcome;
     if (offer === undefined || latest?.number !== offer.number) return;
