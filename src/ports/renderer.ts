@@ -106,11 +106,6 @@ export interface Release {
    * Lockstep took the release over.
    */
   readonly counter?: number | undefined;
-  /**
-   * The revision that Lockstep took over, if Helm made it with client-side apply. Unless `helm.crds` says
-   * otherwise, it and the next revision leave existing CRDs as they are.
-   */
-  readonly clientSideRevision?: number | undefined;
   /** If absent, `lookup` finds nothing. */
   readonly lookups?: LookupPort | undefined;
 }

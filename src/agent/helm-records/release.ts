@@ -65,9 +65,8 @@ export async function buildRelease(
     last_deployed: now,
   };
   // Helm 4 and Flux go on with the method of the last record. With server-side apply, Helm stops at the
-  // fields of other managers. Without it, Flux does not update `crds/`.
-  const hasCrds = rollout.manifests.some(({ rendering }) => rendering?.isChartCrd === true);
-  const fluxMethod = hasCrds && previous === undefined ? "ssa" : textAt(previous, "apply_method");
+  // fields of other managers.
+  const method = profileOf(config).keepsApplyMethod ? textAt(previous, "apply_method") : undefined;
   const release = {
     name: config.helm.releaseName,
     namespace: config.namespace,
@@ -76,7 +75,7 @@ export async function buildRelease(
     ...content,
     manifest: await formatManifest(objects),
     hooks: hooks.map((each) => formatHook(each, rollout.manifests)),
-    apply_method: (profileOf(config).crdsFollowApplyMethod ? fluxMethod : undefined) ?? "csa",
+    apply_method: method ?? "csa",
   };
   return { release, labelSource: target ?? earlier[0] };
 }

@@ -189,18 +189,13 @@ function serializeNonArgumentSettings(settings: HelmSettings): readonly string[]
   return text === "{}" ? [] : [text];
 }
 
-/**
- * Flux upgrades with the apply method of the last revision, and updates CRDs only with server-side apply.
- * Lockstep's own revisions are server-side.
- *
- * Source: `Upgrade` and `applyCRDs` in internal/action in github.com/fluxcd/helm-controller.
- */
 function chooseCrdPolicy(
-  { revision, clientSideRevision = -1 }: Release,
+  { revision }: Release,
   { crds }: HelmSettings,
+  { profile }: Tools,
 ): CrdPolicy | undefined {
-  const isClientSide = revision <= clientSideRevision + 1 && crds?.serverSide !== true;
-  return crds?.[revision > 1 ? "upgrade" : "install"] ?? (isClientSide ? "create" : undefined);
+  const byDefault = profile.keepsExistingCrds ? "create" : undefined;
+  return crds?.[revision > 1 ? "upgrade" : "install"] ?? byDefault;
 }
 
 async function renderChecked(
@@ -221,7 +216,7 @@ async function render(
 ): Promise<readonly RenderedFile[]> {
   // The counter is the 4 in `1.2.3+4`, kept from the last release that Flux made.
   addVersionCounter(build, release, settings);
-  const crdPolicy = chooseCrdPolicy(release, settings);
+  const crdPolicy = chooseCrdPolicy(release, settings, tools);
   // A HelmRelease without install and upgrade hooks still has its delete hooks. The parser leaves out the others.
   const { disabledHooks = [], tests } = tools.profile;
   const keepsHooks = disabledHooks.includes("install") && disabledHooks.includes("upgrade");

@@ -32,12 +32,11 @@ export class PreviewRelease {
   /** The Helm revision a sync would render: the active one unless the charts or values changed. */
   readonly next = async (chartsKey: string): Promise<Release> => {
     const active = this.#active;
-    const { counter, clientSideRevision } = active ?? {};
-    const inherited = { counter, clientSideRevision };
+    const counter = active?.counter;
     if (active?.key !== this.#digest(chartsKey)) {
-      return { revision: (active?.revision ?? 0) + 1, ...inherited, lookups: this.#lookups };
+      return { revision: (active?.revision ?? 0) + 1, counter, lookups: this.#lookups };
     }
-    return { revision: active.revision, ...inherited, lookups: active.lookups && this.#lookups };
+    return { revision: active.revision, counter, lookups: active.lookups && this.#lookups };
   };
 
   /** Renders a first install, for charts that refuse to upgrade when they cannot look up their passwords. */

@@ -1,4 +1,3 @@
-import { profileOf } from "../../../core/catalogue/profiles/profiles.ts";
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import type { Manifest, Warning } from "../../../core/manifests/manifest.ts";
 import { ClusterError, tolerate } from "../../../core/model/base/errors.ts";
@@ -27,8 +26,6 @@ export interface HelmRecord {
    * `helm.versionCounter`.
    */
   readonly counter?: number | undefined;
-  /** Equals `revision` if Helm used client-side apply, and the stack's tool then leaves CRDs as they are. */
-  readonly clientSideRevision?: number | undefined;
 }
 
 /**
@@ -49,13 +46,9 @@ export async function readHelmRecord(
   // With `helm.versionSuffix`, a hash precedes the counter: `1.2.3+<hash>.4`.
   const [, counter] = /\+(?:\w+\.)?(\d{1,9})$/.exec(version) ?? [];
   const hasCounter = stack.helm.versionCounter === true && counter !== undefined;
-  // Helm 3 records no method, and always applies on the client side.
-  const keepsCrds =
-    profileOf(stack).crdsFollowApplyMethod && textAt(release, "apply_method") !== "ssa";
   return {
     revision,
     ids: (await readObjects(release)).map(({ id }) => id),
-    ...(keepsCrds && { clientSideRevision: revision }),
     ...(hasCounter && { counter: Number(counter) }),
   };
 }

@@ -30,7 +30,6 @@ export interface StoredRelease extends Omit<Release, "lookups"> {
 export const releaseSchema = z.object({
   revision: z.int().positive(),
   counter: z.int().optional(),
-  clientSideRevision: z.int().optional(),
   id: z.string().optional(),
   key: z.string(),
   outputDigest: z.string().optional(),

@@ -77,19 +77,17 @@ export class HelmRevisions {
       key,
       revision,
       counter: baseline.counter,
-      clientSideRevision: this.#isMissing ? undefined : baseline.clientSideRevision,
       lookups: new Lookups(options, [], String(this.#createdCount)),
     });
   }
 
   restore(stored: StoredRelease): ReleaseRevision {
-    const { revision, counter, clientSideRevision, key, outputDigest, lookups = [] } = stored;
+    const { revision, counter, key, outputDigest, lookups = [] } = stored;
     // The keys have the order of a new revision's, or a restart would store the same revision again.
     return {
       key,
       revision,
       counter,
-      clientSideRevision,
       lookups: new Lookups(this.#lookupOptions, lookups),
       outputDigest,
     };

@@ -179,7 +179,7 @@ async function runCached(
   const release = job.chartKey === undefined ? undefined : await getRelease();
   const inputKey = [job.key, hasVariables, ...secrets].join("\n");
   const key = release
-    ? `${inputKey} ${release.revision} ${release.counter} ${release.clientSideRevision} ${release.lookups?.id}`
+    ? `${inputKey} ${release.revision} ${release.counter} ${release.lookups?.id}`
     : inputKey;
   let render = cache.renders.find(path, key);
   if (

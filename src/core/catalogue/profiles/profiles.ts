@@ -42,8 +42,10 @@ export interface Profile {
   readonly substitutesWithoutVariables: boolean;
   /** Whether drifted objects are applied after the pre-hooks even without self-healing, as a sync or upgrade does. */
   readonly appliesAllAfterHooks: boolean;
-  /** Whether a chart's existing CRDs stay as they are if Helm's last revision used client-side apply. */
-  readonly crdsFollowApplyMethod: boolean;
+  /** Whether the existing CRDs of a chart's `crds/` stay as they are, unless `helm.crds` says otherwise. */
+  readonly keepsExistingCrds: boolean;
+  /** Whether a new Helm record has the apply method of the previous one, with which the tool would go on. */
+  readonly keepsApplyMethod: boolean;
   /** Whether a dependency's copy in `charts/` is rendered even if Chart.yaml asks for another version. */
   readonly usesStaleChartCopies: boolean;
   /** A label that the Namespace of `createNamespace` gets, with its name as the value. */
@@ -108,7 +110,8 @@ export const PROFILES = {
     substitution: "by-field",
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: false,
-    crdsFollowApplyMethod: false,
+    keepsExistingCrds: false,
+    keepsApplyMethod: false,
     usesStaleChartCopies: false,
     defaultRef: "main",
     tags: { versions: "strict", ties: "highest-build-metadata" },
@@ -130,7 +133,8 @@ export const PROFILES = {
     substitution: "as-flux",
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: false,
-    crdsFollowApplyMethod: false,
+    keepsExistingCrds: false,
+    keepsApplyMethod: false,
     usesStaleChartCopies: false,
     hasValuesFilesInChart: true,
     defaultRef: "master",
@@ -153,7 +157,8 @@ export const PROFILES = {
     substitution: "as-flux",
     substitutesWithoutVariables: false,
     appliesAllAfterHooks: true,
-    crdsFollowApplyMethod: true,
+    keepsExistingCrds: true,
+    keepsApplyMethod: true,
     usesStaleChartCopies: true,
     isRelease: true,
     hasValuesFilesInChart: true,
@@ -178,7 +183,8 @@ export const PROFILES = {
     substitution: "by-field",
     substitutesWithoutVariables: true,
     appliesAllAfterHooks: true,
-    crdsFollowApplyMethod: false,
+    keepsExistingCrds: false,
+    keepsApplyMethod: false,
     usesStaleChartCopies: true,
     namesLocation: true,
     hasProject: true,

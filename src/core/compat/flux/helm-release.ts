@@ -22,7 +22,8 @@ import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
 /** The largest value that `onFailure.after` accepts. */
 const AFTER_SECONDS_MAX = 24 * 3600;
 
-const CRD_POLICIES = { Skip: "skip", Create: "create", CreateReplace: "replace" } as const;
+/** `Create` is the default of Flux's profile. */
+const CRD_POLICIES = { Skip: "skip", Create: undefined, CreateReplace: "replace" } as const;
 
 export function mapHelmRelease(object: ToolObject, context: MappingContext): Mapping {
   const parsedSpec = readSpec(object, HELM_RELEASE_SPEC);
@@ -141,27 +142,10 @@ function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): 
   });
 }
 
-/**
- * Converts the CRD policies. With server-side apply, which is Flux's default, `Create` also updates
- * existing CRDs. It then maps to Lockstep's default, which updates a CRD unless another owner
- * installed it and the update would remove something from it. With `auto`, the record of Helm's last
- * revision decides when the chart is rendered.
- */
 function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
-  const { serverSideApply: installUsesServerSideApply = true } = install;
-  const { serverSideApply: method = "auto" } = upgrade;
-  const upgradeUsesServerSideApply =
-    method === "auto" ? installUsesServerSideApply : method === "enabled";
   return withoutUnset({
-    install:
-      install.crds === "Create" && installUsesServerSideApply
-        ? undefined
-        : CRD_POLICIES[install.crds],
-    upgrade:
-      upgrade.crds === "Create" && upgradeUsesServerSideApply
-        ? undefined
-        : CRD_POLICIES[upgrade.crds],
-    serverSide: trueIfAny(method === "enabled"),
+    install: CRD_POLICIES[install.crds],
+    upgrade: CRD_POLICIES[upgrade.crds],
     skipOtherKinds: true,
   });
 }

@@ -152,7 +152,6 @@ export const HELM_RELEASE_SPEC = deployable.extend({
       createNamespace: flag,
       remediation: z.object({ ignoreTestFailures: flag, retries: z.int().optional() }).prefault({}),
       strategy: z.object({ name: text }).prefault({}),
-      serverSideApply: flag,
     })
     .prefault({}),
   maxHistory: z.int().optional(),
@@ -179,7 +178,6 @@ export const HELM_RELEASE_SPEC = deployable.extend({
           strategy: text,
         })
         .prefault({}),
-      serverSideApply: z.enum(["auto", "enabled", "disabled"]).optional(),
       strategy: z.object({ name: text }).prefault({}),
     })
     .prefault({}),

@@ -87,7 +87,7 @@ function installOrUpgradeFields(path: string): FieldTable {
     [`${path}.disableWait`]: honoured("`helm.wait`"),
     [`${path}.disableWaitForJobs`]: warns("Lockstep always waits for Jobs"),
     [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
-    [`${path}.serverSideApply`]: honoured("`helm.crds`"),
+    [`${path}.serverSideApply`]: NO_EFFECT,
   };
 }
 

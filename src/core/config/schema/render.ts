@@ -68,7 +68,7 @@ export const helmRenderKeys = {
       .optional()
       .describe("The policy for `crds/` in every revision after the first."),
     serverSide: optionalFlag.describe(
-      "If true, a HelmRelease updates CRDs even after a client-side revision of Helm.",
+      "Has no effect.",
     ),
     skipOtherKinds: optionalFlag.describe(
       "If true, leaves out the objects in `crds/` that are not CRDs, as Flux does.",

@@ -203,23 +203,6 @@ test("skipHooks keeps the tests of helm.test", async () => {
   expect(JSON.stringify(pods)).not.toContain("pre-install");
 });
 
-// Columns: Helm revision, `helm.crds`, and the policy.
-test.each([
-  [4, {}, "create"],
-  [4, { serverSide: true }, undefined],
-  [5, {}, undefined],
-])(
-  "after Helm's client-side revision 3, revision %i with %j has the CRD policy %s",
-  async (revision, crds, policy) => {
-    const options = {
-      config: { helm: { crds } },
-      release: async () => ({ revision, clientSideRevision: 3 }),
-    };
-    const { files } = await renderOnce(CHART, options);
-    expect(files.filter((each) => each.isChartCrd).map((each) => each.crdPolicy)).toEqual([policy]);
-  },
-);
-
 test("templateOnly renders an install, with the configured capabilities", async () => {
   const printedFields =
     '.Release.Revision .Release.IsUpgrade .Capabilities.KubeVersion.Version (.Capabilities.APIVersions.Has "a.b/v1")';

@@ -409,20 +409,6 @@ describe("a HelmRelease", () => {
     });
   });
 
-  test("without server-side apply only creates CRDs", () => {
-    const { spec } = mapToStack(release({ install: { serverSideApply: false } }), repository);
-    expect(spec["helm"]).toMatchObject({ crds: { install: "create", upgrade: "create" } });
-  });
-
-  test.each([
-    ["auto", {}],
-    ["enabled", { serverSide: true }],
-    ["disabled", { upgrade: "create" }],
-  ])("with upgrade.serverSideApply: %s has the CRD settings %j", (serverSideApply, crds) => {
-    const { spec } = mapToStack(release({ upgrade: { serverSideApply } }), repository);
-    expect(spec["helm"]).toHaveProperty("crds", { ...crds, skipOtherKinds: true });
-  });
-
   test("reads a chart and its values files from Git", () => {
     const chart = {
       chart: "./charts/web",
