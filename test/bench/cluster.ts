@@ -121,8 +121,9 @@ export class BenchCluster {
 
   /** Reports a Deployment as rolled out, as its controller would. */
   async writeStatus(size: Size, file: number): Promise<void> {
+    const lastUpdateTime = new Date().toISOString();
     const conditions = [
-      { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
+      { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable", lastUpdateTime },
       { type: "Available", status: "True", reason: "MinimumReplicasAvailable" },
     ];
     await this.admin.patch(

@@ -29,6 +29,7 @@ const IDLE_MS = 60_000;
  * of a burst of work, such as a first sync, and that must not count as its cost.
  */
 const SETTLE_MS = 110_000;
+const STATUS_WRITES = 100;
 
 /** Measures the selected rows at one size. */
 export async function measureScenario(run: Run): Promise<void> {
@@ -61,6 +62,7 @@ export async function measureScenario(run: Run): Promise<void> {
 /** Measures the rows that need a synced agent, and then its peak memory. */
 async function measureChanges(run: ActiveRun): Promise<void> {
   const { rows, agent, report } = run;
+  if (rows.has("status-writes")) await measureRow(run, "status-writes", measureStatusWrites);
   if (rows.has("revert")) await measureRow(run, "revert", measureReverts);
   if (rows.has("commit") || rows.has("commit-cpu")) await measureRow(run, "commit", measureCommits);
   report("memory", mebibytes((await agent.usage()).peakMiB));
@@ -125,6 +127,15 @@ async function measureIdle(
   const text = `${value} (${watches} watches)`;
   report("idle-requests", { value, text, details: describeRequests(requests) });
   await agent.restartProfile("idle");
+}
+
+/** Each write changes only the time of a condition, in the next Deployment. */
+async function measureStatusWrites({ agent, cluster, size }: ActiveRun): Promise<Figure> {
+  return measureCpuShare(agent, async () => {
+    for (const index of range(STATUS_WRITES)) {
+      await Promise.all([cluster.writeStatus(size, index % size.files), delay(200)]);
+    }
+  });
 }
 
 async function measureCpuShare(agent: AgentProcess, work: () => Promise<void>): Promise<Figure> {

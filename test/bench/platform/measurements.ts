@@ -58,8 +58,9 @@ export async function measurePlatform(run: PlatformRun): Promise<void> {
     try {
       const agent = await measureFirstSync(active);
       if (wants("rest")) report("rest", await measureRest(agent));
-      const isCommitted = wants("commit", "commit-cpu", "commit-helm");
+      const isCommitted = wants("commit", "commit-cpu", "commit-helm", "after-commit");
       if (isCommitted) await measureCommit(active, agent);
+      if (wants("after-commit")) report("after-commit", await measureMinute(agent));
       report("anonymous", mebibytes(agent.memory.peakMiB));
       await agent.stop();
       // The commit has stored a revision with the current APIs, which `restart` meets. For `new-api`, it is outdated.
@@ -162,6 +163,14 @@ async function measureCommit(run: ActiveRun, agent: AgentProcess): Promise<void>
   report("commit", { value, text: seconds(value), details });
   report("commit-cpu", describeCpu(after.cpuMs - before.cpuMs, childCpuMs));
   report("commit-helm", countHelm(after.processes.slice(before.processes.length), childCpuMs));
+}
+
+async function measureMinute(agent: AgentProcess): Promise<Figure> {
+  const before = await agent.usage();
+  await delay(60_000);
+  const after = await agent.usage();
+  await agent.restartProfile("after-commit");
+  return describeCpu(after.cpuMs - before.cpuMs, after.childCpuMs - before.childCpuMs);
 }
 
 /** Returns the time from a commit to its apply, once the agent is quiet again. */
