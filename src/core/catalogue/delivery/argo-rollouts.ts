@@ -172,6 +172,14 @@ export const ARGO_ROLLOUTS: Integration = {
         reason: "header and mirror routes",
       },
       {
+        // For an ALB, the route is inserted before Git's paths, so it is more than an addition.
+        manager: "rollouts-controller",
+        kinds: ["Ingress.networking.k8s.io"],
+        paths: ["/spec/rules/*/http/paths"],
+        marker: "rollouts.argoproj.io/managed-alb-annotations",
+        reason: "header routes",
+      },
+      {
         manager: "rollouts-controller",
         kinds: ["Deployment.apps"],
         paths: ["/spec/replicas"],

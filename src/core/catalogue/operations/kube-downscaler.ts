@@ -2,10 +2,19 @@ import type { Integration } from "../schema/integration.ts";
 
 const SCALED_FIELDS = [
   {
-    kinds: ["Deployment.apps", "StatefulSet.apps", "Rollout.argoproj.io"],
+    kinds: ["Deployment.apps", "StatefulSet.apps", "Rollout.argoproj.io", "Stack.zalando.org"],
     paths: ["/spec/replicas"],
   },
-  { kinds: ["CronJob.batch"], paths: ["/spec/suspend"] },
+  { kinds: ["CronJob.batch", "Job.batch"], paths: ["/spec/suspend"] },
+  { kinds: ["DaemonSet.apps"], paths: ["/spec/template/spec/nodeSelector"] },
+  { kinds: ["AutoscalingRunnerSet.actions.github.com"], paths: ["/spec/minRunners"] },
+  {
+    kinds: ["ScaledObject.keda.sh"],
+    paths: [
+      "/metadata/annotations/autoscaling.keda.sh~1paused-replicas",
+      "/metadata/annotations/downscaler~1original-pause-replicas",
+    ],
+  },
   { kinds: ["HorizontalPodAutoscaler.autoscaling"], paths: ["/spec/minReplicas"] },
   { kinds: ["PodDisruptionBudget.policy"], paths: ["/spec/minAvailable", "/spec/maxUnavailable"] },
 ];

@@ -5,6 +5,7 @@ export const GKE: Integration = {
   sources: [
     "https://github.com/kubernetes/ingress-gce/blob/HEAD/pkg/annotations/ingress.go",
     "https://github.com/kubernetes/ingress-gce/blob/HEAD/pkg/l4/annotations/service.go",
+    "https://github.com/GoogleCloudPlatform/gke-managed-certs/tree/HEAD/pkg/controller",
   ],
   ownership: {
     allow: [
@@ -22,9 +23,8 @@ export const GKE: Integration = {
         manager: "*",
         kinds: ["Ingress.networking.k8s.io"],
         paths: ["/metadata/annotations/ingress.gcp.kubernetes.io~1pre-shared-cert"],
-        // Only for an Ingress that has this annotation in Git.
+        // Git may list certificates of its own, to which the controller adds the managed ones.
         annotation: "networking.gke.io/managed-certificates",
-        addsOnly: true,
         reason: "the attached managed certificates",
       },
     ],

@@ -5,6 +5,8 @@ export const OPENSHIFT: Integration = {
   sources: [
     "https://github.com/openshift/api/blob/HEAD/security/v1/consts.go",
     "https://github.com/openshift/service-ca-operator/blob/HEAD/pkg/controller/api/api.go",
+    "https://github.com/openshift/service-ca-operator/blob/HEAD/pkg/controller/cabundleinjector/configmap.go",
+    "https://github.com/openshift/openshift-controller-manager/blob/HEAD/pkg/cmd/controller/image.go",
   ],
   ownership: {
     allow: [
@@ -38,6 +40,25 @@ export const OPENSHIFT: Integration = {
         paths: ["/metadata/annotations/*openshift.io~1*"],
         addsOnly: true,
         reason: "the signer of a serving certificate",
+      },
+      {
+        // Some charts list the key with an empty value.
+        manager: "service-ca-operator",
+        kinds: ["ConfigMap"],
+        paths: ["/data/service-ca.crt"],
+        annotation: "service.beta.openshift.io/inject-cabundle",
+        reason: "the injected CA bundle",
+      },
+      {
+        // A container must have an image, so Git holds a placeholder or a tag.
+        manager: "openshift-controller-manager",
+        kinds: ["Deployment.apps", "DaemonSet.apps", "StatefulSet.apps", "CronJob.batch"],
+        paths: ["/spec/template", "/spec/jobTemplate/spec/template"].flatMap((template) => [
+          `${template}/spec/containers/*/image`,
+          `${template}/spec/initContainers/*/image`,
+        ]),
+        annotation: "image.openshift.io/triggers",
+        reason: "the current image of an image stream",
       },
     ],
   },

@@ -2,7 +2,10 @@ import type { Integration } from "../schema/integration.ts";
 
 export const RANCHER: Integration = {
   name: "Rancher",
-  sources: ["https://github.com/rancher/rancher/blob/HEAD/pkg/namespace/namespace_utils.go"],
+  sources: [
+    "https://github.com/rancher/rancher/blob/HEAD/pkg/namespace/namespace_utils.go",
+    "https://github.com/rancher/rancher/tree/HEAD/pkg/controllers/managementuser/resourcequota",
+  ],
   ownership: {
     allow: [
       {
@@ -13,11 +16,13 @@ export const RANCHER: Integration = {
           "/metadata/annotations/management.cattle.io~1*",
           "/metadata/annotations/field.cattle.io~1projectId",
           "/metadata/annotations/field.cattle.io~1publicEndpoints",
+          "/metadata/annotations/field.cattle.io~1resourceQuota",
+          "/metadata/annotations/field.cattle.io~1containerDefaultResourceLimit",
           "/metadata/labels/field.cattle.io~1projectId",
           "/metadata/finalizers",
         ],
         addsOnly: true,
-        reason: "project membership and controller state",
+        reason: "project membership, quotas and controller state",
       },
     ],
   },

@@ -14,8 +14,9 @@ export const SEALED_SECRETS: Integration = {
       {
         manager: "controller",
         kinds: ["Secret"],
+        paths: ["/data", "/metadata/labels", "/metadata/annotations"],
+        // If both set a key, the SealedSecret's value replaces the Secret's.
         annotation: "sealedsecrets.bitnami.com/patch",
-        addsOnly: true,
         reason: "keys patched into an existing Secret",
       },
     ],

@@ -131,22 +131,20 @@ describe("catalogue rules", () => {
   });
 
   const uidRangePath = "/metadata/annotations/openshift.io~1sa.scc.uid-range";
-  // Columns: kind, path, manager, whether the addition is allowed, and the annotations in Git.
+  const cattlePath = "/metadata/annotations/field.cattle.io~1";
+  // Columns: kind, path, manager, and whether the addition is allowed.
   test.each([
-    ["Namespace", uidRangePath, "cluster-policy-controller", true, {}],
-    ["Namespace", uidRangePath, "kubectl-annotate", false, {}],
-    ["Namespace", "/metadata/labels/field.cattle.io~1projectId", "rancher", true, {}],
-    ["Namespace", "/metadata/labels/team", "rancher", false, {}],
-    ["Secret", "/data/a", "controller", true, { "sealedsecrets.bitnami.com/patch": "true" }],
-    ["Secret", "/data/a", "controller", false, {}],
-  ])(
-    "on a %s, %s added by %s is allowed: %s",
-    (...[kind, path, manager, isAllowedToStay, annotations]) => {
-      const git = { apiVersion: "v1", kind, metadata: { annotations } };
-      const { entry, id } = writtenBy(git, manager, "none");
-      expect(isAllowedByRule(entry, { id, path, git }, RULES)).toBe(isAllowedToStay);
-      expect(isAllowedByRule(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
-      expect(isAllowedByRule(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
-    },
-  );
+    ["Namespace", uidRangePath, "cluster-policy-controller", true],
+    ["Namespace", uidRangePath, "kubectl-annotate", false],
+    ["Namespace", "/metadata/labels/field.cattle.io~1projectId", "rancher", true],
+    ["Namespace", "/metadata/labels/team", "rancher", false],
+    ["Namespace", `${cattlePath}resourceQuota`, "rancher", true],
+    ["Namespace", `${cattlePath}containerDefaultResourceLimit`, "rancher", true],
+  ])("on a %s, %s added by %s is allowed: %s", (kind, path, manager, isAllowedToStay) => {
+    const git = { apiVersion: "v1", kind, metadata: {} };
+    const { entry, id } = writtenBy(git, manager, "none");
+    expect(isAllowedByRule(entry, { id, path, git }, RULES)).toBe(isAllowedToStay);
+    expect(isAllowedByRule(entry, { id, path, git, isSetByGit: true }, RULES)).toBe(false);
+    expect(isAllowedByRule(entry, { id, path, git }, { ...RULES, isStrict: true })).toBe(false);
+  });
 });
