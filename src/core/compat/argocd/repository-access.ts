@@ -6,11 +6,8 @@ import {
   findRepositorySecret,
   findSecretsWithIgnoredKeys,
 } from "../../config/surroundings/credentials.ts";
-import {
-  type ArgoObject,
-  IGNORED_REPOSITORY_KEYS,
-  UNREADABLE_ADVICE,
-} from "../../config/surroundings/objects.ts";
+import { type ArgoObject, UNREADABLE_ADVICE } from "../../config/surroundings/objects.ts";
+import { IGNORED_REPOSITORY_KEYS } from "../../config/surroundings/settings-keys.ts";
 import { checkHostAndPort, findCredentials } from "../../config/values/network.ts";
 import { gitUrlOf } from "../../manifests/render/published-chart.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
@@ -48,9 +45,10 @@ export function credentialsFor(
 }
 
 function warnOfIgnoredKeys(secrets: readonly ArgoObject[], diagnostics: Diagnostics): void {
-  for (const { id, ignoredKeys = [] } of secrets) {
-    for (const key of ignoredKeys) {
-      const what = `${key} in the repository Secret ${id.name} is ignored: ${IGNORED_REPOSITORY_KEYS.get(key)}`;
+  for (const { id, unreadKeys = [] } of secrets) {
+    for (const key of unreadKeys) {
+      const why = IGNORED_REPOSITORY_KEYS.get(key) ?? "Lockstep does not support this key";
+      const what = `${key} in the repository Secret ${id.name} is ignored: ${why}`;
       diagnostics.warn(`reads a repository for which ${what}`, what);
     }
   }

@@ -126,7 +126,7 @@ export function readSettings({ data, unreadKeys = [], where }: ArgoObject): Shar
     const healthScripts = readHealthScripts(data, customizations);
     const notes = [
       ...diagnostics.problems.map(({ what }) => `${what}, so that difference counts as drift`),
-      ...(ignored.length > 0 ? [`argocd-cm: Lockstep ignores ${ignored.join(", ")}`] : []),
+      ...nameIgnoredKeys("argocd-cm", ignored),
     ];
     return {
       ignoreDifferences,
@@ -142,6 +142,18 @@ export function readSettings({ data, unreadKeys = [], where }: ArgoObject): Shar
     if (!(error instanceof GeneratorError)) throw error;
     return withoutSettings(`argocd-cm: ${error.message}`, where, error.expected);
   }
+}
+
+/** Adds the warning about `argocd-cmd-params-cm`, if there is one. */
+export function withParameters(settings: ArgoSettings, parameters?: ArgoObject): ArgoSettings {
+  if (parameters === undefined) return settings;
+  const { id, unreadKeys = [], where } = parameters;
+  const added = nameIgnoredKeys(id.name, unreadKeys).map((what) => ({ where, what }));
+  return { ...settings, warnings: [...settings.warnings, ...added] };
+}
+
+function nameIgnoredKeys(configMap: string, keys: readonly string[]): readonly string[] {
+  return keys.length > 0 ? [`${configMap}: Lockstep ignores ${keys.join(", ")}`] : [];
 }
 
 /** The other keys of the mappings among `values`, each as `key in subject`. */

@@ -5,7 +5,13 @@ import type { ArgoObject } from "../../config/surroundings/objects.ts";
 import { Memos } from "../../model/base/memoize.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import type { ToolObject } from "../tool.ts";
-import { readSettings, settingsFor, toSettingsObject, withoutSettings } from "./settings.ts";
+import {
+  readSettings,
+  settingsFor,
+  toSettingsObject,
+  withoutSettings,
+  withParameters,
+} from "./settings.ts";
 
 const DEFAULT_NAMESPACE = "argocd";
 
@@ -81,7 +87,10 @@ export function combineSurroundings(
     namespace,
     cluster,
     repositories: objects.filter(({ hasCredentials }) => hasCredentials !== undefined),
-    settings,
+    settings: withParameters(
+      settings,
+      objects.find(({ type }) => type === "parameters"),
+    ),
     live: found.live,
   };
 }

@@ -110,7 +110,7 @@ export function namespaceMetadataOf(application: JsonObject): JsonObject | undef
 
 function checkOption(option: string, diagnostics: Diagnostics): void {
   const { honoured, unsupported, warns, "no-effect": noEffect } = SYNC_OPTIONS;
-  const topic = `Application.${OPTIONS_FIELD}`;
+  const topic = `Application.${OPTIONS_FIELD} ${option}`;
   if (unsupported.includes(option)) diagnostics.refuse(OPTIONS_FIELD, option);
   else if (warns.includes(option)) {
     diagnostics.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);

@@ -39,8 +39,8 @@ export function findSecretsWithIgnoredKeys(
   project: string,
 ): readonly ArgoObject[] {
   return objects.filter(
-    ({ type, data, ignoredKeys }) =>
-      ignoredKeys !== undefined &&
+    ({ type, data, unreadKeys }) =>
+      unreadKeys !== undefined &&
       ["", project].includes(data["project"] ?? "") &&
       coversUrl(type, data["url"] ?? "", url),
   );

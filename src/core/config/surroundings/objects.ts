@@ -6,7 +6,14 @@ import { LAST_APPLIED } from "../../model/base/control-keys.ts";
 import { type JsonObject, listAt, objectAt, parseJson, textAt } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../model/object/object-id.ts";
-import { findUnreadKeys, READ_KEY, TRACKING_KEY } from "./settings-keys.ts";
+import {
+  findUnreadKeys,
+  findUnreadParameters,
+  findUnreadRepositoryKeys,
+  PARAMETERS_NAME,
+  READ_KEY,
+  TRACKING_KEY,
+} from "./settings-keys.ts";
 
 export const SECRET_TYPE_LABEL = "argocd.argoproj.io/secret-type";
 
@@ -15,22 +22,28 @@ export const LIVE_SELECTIONS = [
   { apiVersion: "argoproj.io/v1alpha1", kind: "AppProject", name: "", labelSelector: "" },
   { apiVersion: "v1", kind: "Secret", name: "", labelSelector: SECRET_TYPE_LABEL },
   { apiVersion: "v1", kind: "ConfigMap", name: "argocd-cm", labelSelector: "" },
+  // It yields only a warning, so nothing waits for it.
+  {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    name: PARAMETERS_NAME,
+    labelSelector: "",
+    isOptional: true,
+  },
 ] as const;
 
 type LiveKind = (typeof LIVE_SELECTIONS)[number]["kind"];
 type Texts = Readonly<Record<string, string>>;
 
-/** `argocd-cm`, or one of Argo CD's Secrets without its credentials. */
+/** `argocd-cm`, `argocd-cmd-params-cm`, or one of Argo CD's Secrets without its credentials. */
 export interface ArgoObject {
-  readonly type: "cluster" | "repository" | "repo-creds" | "settings";
+  readonly type: "cluster" | "repository" | "repo-creds" | "settings" | "parameters";
   readonly id: ObjectId;
   readonly where: string;
   readonly data: Texts;
   readonly metadata?: { readonly labels: Texts; readonly annotations: Texts };
   readonly hasCredentials?: boolean;
-  /** The keys of `IGNORED_REPOSITORY_KEYS` that a repository Secret turns on, if any. */
-  readonly ignoredKeys?: readonly string[];
-  /** The keys of `argocd-cm` to warn of. Their values may be secret, so `data` lacks them. */
+  /** The keys to warn of, if any. Their values may be secret, so `data` lacks them. */
   readonly unreadKeys?: readonly string[];
 }
 
@@ -57,17 +70,6 @@ const CREDENTIAL_KEYS = [
   "githubAppPrivateKey",
 ];
 
-/** The keys of a repository Secret that have no effect, each with what applies instead. */
-export const IGNORED_REPOSITORY_KEYS: ReadonlyMap<string, string> = new Map([
-  [
-    "insecure",
-    "the server is verified; trust it in argocd-tls-certs-cm or argocd-ssh-known-hosts-cm",
-  ],
-  ["insecureIgnoreHostKey", "the host key must be in argocd-ssh-known-hosts-cm"],
-  ["proxy", "set HTTPS_PROXY for the agent"],
-  ["enableLfs", "Git LFS is not supported"],
-]);
-
 /** @param id With the namespace that the object is applied to. */
 export function readArgoObject(
   id: ObjectId,
@@ -76,6 +78,10 @@ export function readArgoObject(
 ): ArgoObject | undefined {
   if (kindKey(id) === "ConfigMap" && id.name === "argocd-cm") {
     return readSettingsObject(id, dataOf(body, id.kind), where);
+  }
+  if (kindKey(id) === "ConfigMap" && id.name === PARAMETERS_NAME) {
+    const unreadKeys = findUnreadParameters(dataOf(body, id.kind));
+    return { type: "parameters", id, where, data: {}, unreadKeys };
   }
   const type = kindKey(id) === "Secret" ? labelOf(body, SECRET_TYPE_LABEL) : undefined;
   if (type !== "cluster" && type !== "repository" && type !== "repo-creds") return undefined;
@@ -106,13 +112,10 @@ export function readSettingsObject(id: ObjectId, data: JsonObject, where: string
   };
 }
 
-function describeAccess(data: JsonObject): Pick<ArgoObject, "hasCredentials" | "ignoredKeys"> {
-  const ignoredKeys = [...IGNORED_REPOSITORY_KEYS.keys()].filter((key) => {
-    const value = textAt(data, key) ?? "";
-    return !/^(?:|0|f|false)$/i.test(value) && !isPlaceholder(value);
-  });
+function describeAccess(data: JsonObject): Pick<ArgoObject, "hasCredentials" | "unreadKeys"> {
+  const unreadKeys = findUnreadRepositoryKeys(data);
   const hasCredentials = CREDENTIAL_KEYS.some((key) => data[key]);
-  return { hasCredentials, ...(ignoredKeys.length > 0 && { ignoredKeys }) };
+  return { hasCredentials, ...(unreadKeys.length > 0 && { unreadKeys }) };
 }
 
 function pick(values: JsonObject, keys: RegExp): Texts {
@@ -125,9 +128,9 @@ function pick(values: JsonObject, keys: RegExp): Texts {
 
 /** @param lists In the order of `LIVE_SELECTIONS`. */
 export function toLiveArgo(namespace: string, lists: readonly LiveList[]): LiveArgo {
-  const failures = LIVE_SELECTIONS.flatMap(({ kind }, index) => {
+  const failures = LIVE_SELECTIONS.flatMap(({ kind, name }, index) => {
     const list = lists[index];
-    if (typeof list !== "object" || !("reason" in list)) return [];
+    if (name === PARAMETERS_NAME || typeof list !== "object" || !("reason" in list)) return [];
     const reason = `the ${kind}s in Argo CD's namespace ${namespace} cannot be listed: ${list.reason}`;
     // Roles that were made for a cluster without Argo CD's CRDs need not allow the list.
     return list.isForbidden && lists[0] === "not-served" ? [] : { ...list, kind, reason };

@@ -188,7 +188,14 @@ test.each([
 });
 
 test.each([
-  ["Application", ["list gitops/configmaps/argocd-cm?", "list gitops/secrets/?"]],
+  [
+    "Application",
+    [
+      "list gitops/configmaps/argocd-cm?",
+      "list gitops/configmaps/argocd-cmd-params-cm?",
+      "list gitops/secrets/?",
+    ],
+  ],
   ["Kustomization", []],
 ])("a child of kind %s gives the agent %j in Argo CD's namespace", (kind, expected) => {
   const parent = { tool: { id: { kind } }, argocd: { namespace: "gitops" } };

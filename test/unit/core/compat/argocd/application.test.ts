@@ -151,10 +151,7 @@ describe("sync options", () => {
       withOptions("Replace=true", "Typo=true", "Validate=false", "PruneLast=true"),
       WEB_FILES,
     );
-    expect(agent.registry.children.tree.children.get("prod")?.warnings).toMatchObject([
-      { what: expect.stringContaining("Replace=true") },
-      { what: expect.stringContaining("Typo=true") },
-    ]);
+    expect(agent.statusText("prod")).toMatch(/Replace=true.*Typo=true/);
   });
 
   test("managedNamespaceMetadata keeps a namespace's labels in sync, and never deletes it", async () => {

@@ -304,6 +304,16 @@ describe("repository Secrets", () => {
   const LOGIN = secret("repo-creds", { url: "https://registry.example", password: "hunter2" });
   const SECRET_REF = { name: "repo-creds", namespace: "argocd" };
 
+  test.each(["repository", "repo-creds"])("of type %s have unknown keys named", async (type) => {
+    const url = "https://registry.example/stable";
+    const known = { url, type: "helm", depth: "1", insecure: "false", githubAppID: "1" };
+    const live = [secret(type, { ...known, future: "false", gcpServiceAccountKey: "hunter2" })];
+    const text = (await run([CHART], { live })).statusText("prod");
+    const named = text.matchAll(/(\w+) in the repository Secret/g);
+    expect(Array.from(named, ([, key]) => key)).toEqual(["future", "gcpServiceAccountKey"]);
+    expect(text).not.toContain("hunter2");
+  });
+
   test("become the secretRef of a chart, a repository and a set's generator", async () => {
     const repoURL = "https://registry.example/team/other";
     const set = applicationSet({
