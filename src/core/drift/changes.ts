@@ -28,6 +28,7 @@ import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeAt, shapeOf } from "./ownership/fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
+import { findEquivalentLists } from "./unmanaged/repeating-lists.ts";
 
 /** The fields that Git sets and whose live value differs. */
 export interface ChangedValues {
@@ -61,7 +62,7 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
     drifts: keepManaged(analysis, changes)
-      .filter((change) => !isOnlyNormalized(analysis, change))
+      .filter((change) => !isOnlyNormalized(analysis, change) && !isOnlyRepeated(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => asFoundDrift(describeChange(analysis, change), change.path)),
     allowed: keepManaged(analysis, rawChanges).flatMap((change) => {
@@ -82,6 +83,11 @@ function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Ch
   const { dryRunCreated, dryRunApplied } = input;
   if (ownEntry !== undefined || dryRunApplied !== undefined) return false;
   return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
+}
+
+/** Once Git changes a list with repeats, it is managed again, but nobody has edited it. */
+function isOnlyRepeated({ git = {}, input }: DriftAnalysis, { path }: Change): boolean {
+  return findEquivalentLists(git, input.live).some((each) => each.path === formatPath(path));
 }
 
 function keepManaged(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {

@@ -1,16 +1,17 @@
-import type { JsonObject } from "../../model/object/json.ts";
+import { isJsonList, type Json, type JsonObject } from "../../model/object/json.ts";
 import { diffJson } from "./fields/diff.ts";
 import {
   type FieldSet,
   fieldSetOf,
   filterSet,
   isEmptySet,
+  isLeaf,
   nodeAt,
   sortedNodes,
   unionAll,
 } from "./fields/field-set.ts";
 import type { ManagerEntry } from "./fields/manager-entry.ts";
-import { shapeOf } from "./fields/merge-shape.ts";
+import { shapeAt, shapeOf } from "./fields/merge-shape.ts";
 import { type FieldPath, formatPath } from "./fields/path.ts";
 import { setsPath, valueIn } from "./fields/resolution.ts";
 
@@ -85,10 +86,18 @@ export function findOwnerlessDroppedPaths(
 ): FieldSet {
   const fieldSets = entries.map(({ fields }) => fields);
   const owned = unionAll(fieldSets);
+  const shape = shapeOf(fieldSets);
+  function findDropped(base: FieldPath, old: Json | undefined, rest: Json): readonly FieldPath[] {
+    return diffJson(old, rest, shapeAt(shape, base)).flatMap((each) => {
+      if (each.after !== undefined) return [];
+      const path = [...base, ...each.path];
+      const node = nodeAt(owned, path);
+      if (node === undefined) return [path];
+      // Someone owns only some members of this map or list.
+      return isLeaf(node) ? [] : findDropped(path, each.before, isJsonList(each.before) ? [] : {});
+    });
+  }
   return fieldSetOf(
-    diffJson(before, after, shapeOf(fieldSets))
-      .filter((each) => each.after === undefined && nodeAt(owned, each.path) === undefined)
-      .map(({ path }) => path)
-      .filter((path) => valueIn(live, path) !== undefined),
+    findDropped([], before, after).filter((path) => valueIn(live, path) !== undefined),
   );
 }

@@ -30,7 +30,7 @@ import {
 import { isAutomatedManager, matchesManager } from "../ownership/rules/field-managers.ts";
 import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { type IgnoreMarkScope, readIgnoreMarkRules } from "./ignore-mark.ts";
-import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
+import { coversGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
 import { findTakenOverPaths, isLeftAtZero } from "./operator-fields.ts";
 import {
@@ -39,6 +39,7 @@ import {
   findInjectedCaPaths,
 } from "./placeholders.ts";
 import { type AmendedList, findPlatformEntry, findSharedList } from "./platform-objects.ts";
+import { findEquivalentLists } from "./repeating-lists.ts";
 import { findRaisedPaths, unlistedCause } from "./unlisted-autoscalers.ts";
 import {
   controllerPath,
@@ -139,12 +140,13 @@ function findPaths(
     (rule) =>
       inputs.nowMs < (rule.untilMs ?? Infinity) &&
       selectsObject(rule, object, memos) &&
-      !isSuspendedByGitChange(rule, object),
+      !(ignoresWholeObject(rule) && coversGitChange(rule, object)),
   );
   const isStrict = inputs.ownership?.isStrict === true;
   const controllerPaths = [
     ...findInjectedCaPaths(object.id, object.body),
     ...findFilledPlaceholders(object, inputs.ownership),
+    ...findEquivalentLists(object.body, live),
     ...findProtectedPaths(object, inputs.ownership),
     ...findTakenOverPaths(object, formerOperators, inputs.ownership),
   ];
@@ -246,7 +248,8 @@ function adviceOn(scaler: string, inputs: UnmanagedPathInputs): Pick<UnmanagedPa
 
 /**
  * The paths that an ignore rule covers. A rule with a manager covers only the exact paths that the
- * manager owns. With `driftOnly`, those whose value Git has changed are left out.
+ * manager owns. With `driftOnly`, those whose value Git has changed are left out, and so a rule that
+ * covers such a change is narrowed to owned paths too.
  */
 function pathsIgnoredBy(
   rule: IgnoreRule,
@@ -260,13 +263,13 @@ function pathsIgnoredBy(
     controllerOrRule: describeIgnoreRule(rule),
     ...(rule.driftOnly === true && { isDriftOnly: true as const }),
   } as const;
-  if (manager === undefined) {
+  if (manager === undefined && !coversGitChange(rule, object)) {
     const hasLiteralStar = rule.isPointer === true && path.includes("*");
     return [{ kind: hasLiteralStar ? "path" : "pattern", path, ...ignoreCause }];
   }
   return entries
     .filter(canOwnManifestFields)
-    .filter((entry) => matchesManager(manager, entry.manager))
+    .filter((entry) => manager === undefined || matchesManager(manager, entry.manager))
     .flatMap(({ fields }) =>
       pathsOf(fields).flatMap((ownedPath): readonly UnmanagedPath[] => {
         const pointer = formatPath(ownedPath);
@@ -274,16 +277,21 @@ function pathsIgnoredBy(
         const node = nodeAt(fields, ownedPath);
         const kind = node !== undefined && isLeaf(node) ? "path" : "node-only";
         const isChanged =
-          rule.driftOnly === true && kind === "path" && isChangedInGit(ownedPath, object);
+          rule.driftOnly === true && kind === "path" && isChangedInGit(ownedPath, object, rule);
         return isChanged ? [] : [{ kind, path: pointer, ...ignoreCause }];
       }),
     );
 }
 
-function isChangedInGit(path: FieldPath, { body, appliedBody }: DesiredLiveAndApplied): boolean {
+/** A field that Git drops stays with the manager that the rule names. */
+function isChangedInGit(
+  path: FieldPath,
+  { body, appliedBody }: DesiredLiveAndApplied,
+  { manager }: IgnoreRule,
+): boolean {
   const value = valueIn(body, path);
   return (
-    value !== undefined &&
+    (value !== undefined || manager === undefined) &&
     appliedBody !== undefined &&
     !isJsonEqual(value, valueIn(appliedBody, path))
   );

@@ -44,10 +44,10 @@ export function selectsObject(
 }
 
 /**
- * Whether a `driftOnly` ignore rule is suspended, because Git has changed a value that it covers and
- * that change is still to be applied. A rule with a manager is narrowed field by field instead.
+ * Whether Git has changed a value that a `driftOnly` rule without a manager covers, and that change is
+ * still to be applied.
  */
-export function isSuspendedByGitChange(
+export function coversGitChange(
   { driftOnly, path, isPointer, manager }: IgnoreRule,
   {
     body,

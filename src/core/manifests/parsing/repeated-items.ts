@@ -4,11 +4,13 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
+  type JsonObject,
   listAt,
   type PathSegment,
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
+import { idOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import { setField } from "../inputs/generated/generated-fields.ts";
 import { formatLocation, type Manifest, type Warning } from "../manifest.ts";
@@ -71,7 +73,7 @@ interface FoundList extends Omit<KeyedList, "path"> {
 }
 
 /** The keyed lists of an object, and of its pod spec. */
-function findKeyedLists({ id, body }: Manifest): readonly FoundList[] {
+function findKeyedLists({ id, body }: Pick<Manifest, "id" | "body">): readonly FoundList[] {
   function listsAt(base: readonly PathSegment[], lists: readonly KeyedList[]): FoundList[] {
     return lists.map(({ path, ...list }) => {
       const steps = [...base, ...path];
@@ -117,7 +119,7 @@ export function withoutRepeatedItems(manifest: Manifest): {
   const warnings: Warning[] = [];
   let { body } = manifest;
   for (const list of findKeyedLists(manifest)) {
-    const { steps, items } = list;
+    const { steps } = list;
     const repeats = describeRepeats(list);
     const listPath = `${pathText(steps)}[`;
     // Generated fields are found by their index. Two equal containers are an error for every tool.
@@ -126,21 +128,34 @@ export function withoutRepeatedItems(manifest: Manifest): {
       rendering?.generated.some(({ path }) => pathText(path).startsWith(listPath)) ||
       LISTS_OF_CONTAINERS.some(({ path }) => path[0] === steps.at(-1));
     if (mustStay) continue;
-    const distinct = steps.at(-1) === "env" ? withoutOverriddenVariables(items) : items;
-    const kept = distinct.filter(
-      (item, index) => distinct.findIndex((each) => isJsonEqual(each, item)) === index,
-    );
-    body = setField(body, steps, list.isAdditive ? withMergedItems(kept, list.keys) : kept);
+    body = setField(body, steps, distinctItemsOf(list));
     const outcome = list.isAdditive ? "they are merged" : "the last one is used";
     warnings.push(
       ...repeats.map((text) => ({
         where: formatLocation(location),
         what: `${objectKey(id)}: ${text}; ${outcome}`,
-        topic: "has a list item twice",
+        topic: text,
       })),
     );
   }
   return { manifest: warnings.length === 0 ? manifest : { ...manifest, body }, warnings };
+}
+
+/** The lists of a live object that have repeated items, each as it would be in a manifest. */
+export function findRepeatingLists(
+  live: JsonObject,
+): readonly { readonly steps: readonly PathSegment[]; readonly distinct: readonly Json[] }[] {
+  return findKeyedLists({ id: idOf(live), body: live })
+    .filter((list) => list.items.length > 1 && describeRepeats(list).length > 0)
+    .map((list) => ({ steps: list.steps, distinct: distinctItemsOf(list) }));
+}
+
+function distinctItemsOf({ isAdditive, items, keys, steps }: FoundList): readonly Json[] {
+  const distinct = steps.at(-1) === "env" ? withoutOverriddenVariables(items) : items;
+  const kept = distinct.filter(
+    (item, index) => distinct.findIndex((each) => isJsonEqual(each, item)) === index,
+  );
+  return isAdditive ? withMergedItems(kept, keys) : kept;
 }
 
 /** Merges each item into an earlier one with the same keys, unless they set a field differently. */

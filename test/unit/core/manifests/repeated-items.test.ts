@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { assembleManifests } from "../../../../src/core/manifests/parsing/assembly.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+import { mergeRepeatedWarnings } from "../../../../src/core/manifests/repeated-warnings.ts";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 
 function assembleContainer(container: JsonObject) {
@@ -46,4 +47,12 @@ test.each([
   { ports: ["a", "b"].map((name) => ({ name, containerPort: 80 })) },
 ])("%j is an error, because dropping an item would change the pod", (written) => {
   expect(assembleContainer(written)).toEqual({ errors: [expect.stringContaining("two items")] });
+});
+
+test("each repeated item keeps its own warning", () => {
+  const ports = [{ containerPort: 80 }, { containerPort: 80 }];
+  const { warnings = [] } = assembleContainer({ ...env("A=1 A=2 B=1 B=2"), ports });
+  expect(mergeRepeatedWarnings(warnings).map(({ what }) => what)).toEqual(
+    ['named "A"', 'named "B"', "containerPort 80"].map((each) => expect.stringContaining(each)),
+  );
 });
