@@ -107,17 +107,19 @@ function hasNull(value: Json): boolean {
 
 /**
  * Leaves out each key without a value that the live object lacks. A create stores it as an empty value, but
- * `kubectl apply` drops it, and adding it later would restart pods or narrow a selector. A pod may need a key of `data`, so that
- * is added.
+ * `kubectl apply` drops it, and adding it later would restart pods or narrow a selector. A pod may need a key of a
+ * ConfigMap or Secret, so that is added.
  */
 export function withoutAbsentKeys(desired: DesiredObject, live: JsonObject): DesiredObject {
-  const [body, expected] = [dropAbsent(desired.body, live), dropAbsent(desired.expected, live)];
-  return { ...desired, body, expected };
+  function drop(object: JsonObject): JsonObject {
+    const data = Object.entries(object).filter(([name]) => ["data", "binaryData"].includes(name));
+    return { ...dropAbsent(object, live), ...Object.fromEntries(data) };
+  }
+  return { ...desired, body: drop(desired.body), expected: drop(desired.expected) };
 }
 
 function dropAbsent(object: JsonObject, live: Json | undefined): JsonObject {
   const entries = Object.entries(object).flatMap(([name, value]): [string, Json][] => {
-    if (name === "data") return [[name, value]];
     const current = valueAt(live, name);
     return current === undefined && isUnset(value) ? [] : [[name, dropAbsentIn(value, current)]];
   });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import {
   withClaimBinding,
+  withoutAbsentKeys,
   withoutUnsetFields,
 } from "../../../../../src/core/plan/desired/unset-fields.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
@@ -48,4 +49,12 @@ test.each([
   const body = { ...claim, spec };
   const desired = { body, created: body, expected: body, hash: "", createdHash: "", revision: "" };
   expect(withClaimBinding(desired, live, "lockstep").body).toEqual({ ...claim, spec: sent });
+});
+
+test("of the keys without a value that the live object lacks, only those of its data are added", () => {
+  const [data, binaryData] = [{ a: null }, { b: null }];
+  const body = { metadata: { labels: { app: "web", data: null } }, data, binaryData };
+  const desired = { body, created: body, expected: body, hash: "", createdHash: "", revision: "" };
+  const live = { metadata: { labels: { app: "web" } } };
+  expect(withoutAbsentKeys(desired, live).body).toEqual({ ...live, data, binaryData });
 });
