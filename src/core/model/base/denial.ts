@@ -8,6 +8,9 @@ const RBAC_DENIAL =
 const ESCALATION =
   /\b(\w+)\.rbac\.authorization\.k8s\.io "[^"]*" is forbidden: user "([^"]+)" \(groups=.*?\) is attempting to grant RBAC permissions/;
 
+/** One of the rules that such an error lists. */
+const UNHELD_RIGHT = /\{(?:APIGroups|NonResourceURLs):[^{}]*\}/g;
+
 /** Verbs that Lockstep needs together. Suggesting the whole set lets the user fix the role once. */
 const VERB_SETS = [
   ["get", "list", "watch"],
@@ -27,7 +30,9 @@ export interface Denial {
 export function parseDenial(message: string): Denial | undefined {
   const [, rbacResource, writer] = ESCALATION.exec(message) ?? [];
   if (writer !== undefined) {
-    return { user: writer, action: `write ${rbacResource} that grant more than it has` };
+    const rights = message.match(UNHELD_RIGHT)?.join(" ");
+    const action = `write ${rbacResource} that grant more than it has`;
+    return { user: writer, action: rights === undefined ? action : `${action}: ${rights}` };
   }
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
   const user = /User "([^"]+)" cannot /.exec(message)?.[1];

@@ -33,9 +33,9 @@ test("missing permissions beyond three are counted, and the suggested command na
 });
 
 test("an RBAC escalation error is described as a missing permission", () => {
-  const message = `roles.rbac.authorization.k8s.io "web" is forbidden: user "${AGENT}" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""]}`;
+  const message = `roles.rbac.authorization.k8s.io "web" is forbidden: user "${AGENT}" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held: {APIGroups:[""], Resources:["pods"], Verbs:["get"]} {NonResourceURLs:["/metrics"], Verbs:["get"]}`;
   expect(describeApiErrors([{ ...denied("a"), message }])).toEqual([
-    `${AGENT} may not write roles that grant more than it has (forbidden). Run lockstep install and apply its output`,
+    `${AGENT} may not write roles that grant more than it has: {APIGroups:[""], Resources:["pods"], Verbs:["get"]} {NonResourceURLs:["/metrics"], Verbs:["get"]} (forbidden). Run lockstep install and apply its output`,
   ]);
 });
 
