@@ -89,7 +89,8 @@ export class HelmRecorder {
   );
   /** The rollout that was last compared with the records. */
   #checked: { readonly id: string; readonly outcome: ReleaseOutcome } | undefined;
-  #failure: { readonly what: string; readonly retryAtMs: number } | undefined;
+  /** `what` is unset while it is not reported. */
+  #failure: { readonly what: string | undefined; readonly retryAtMs: number } | undefined;
   /** What Helm did outside Lockstep. It is reported until the next rollout. */
   #manualChange: { readonly id: string; readonly what: string } | undefined;
   /** Set while Helm's newest record stays, because its changes have not been reverted. */
@@ -106,7 +107,7 @@ export class HelmRecorder {
 
   get warnings(): readonly Warning[] {
     return [this.#manualChange, this.#failure].flatMap((each) =>
-      each === undefined ? [] : { where: "helm.record", what: each.what },
+      each?.what === undefined ? [] : { where: "helm.record", what: each.what },
     );
   }
 
@@ -201,10 +202,12 @@ export class HelmRecorder {
     } catch (error) {
       if (!(error instanceof AgentError || error instanceof RenderError)) throw error;
       const { what } = this.#deps.source.inputs.secrets.maskMessages({ what: explain(error) });
-      if (what !== this.#failure?.what) ports.log.warn(what, { stack: config.name });
       const isTransient = error instanceof AgentError && error.retry === "after-wait";
+      // A newer commit or a running `helm` interrupts a first attempt, and the retry makes up for that.
+      const isReported = !isTransient || this.#failure !== undefined;
+      if (isReported && what !== this.#failure?.what) ports.log.warn(what, { stack: config.name });
       const retryAtMs = writer.nowMs + (isTransient ? RETRY_MS.transient : RETRY_MS.lasting);
-      this.#failure = { what, retryAtMs };
+      this.#failure = { what: isReported ? what : undefined, retryAtMs };
     }
   }
 

@@ -304,6 +304,17 @@ test("a denied record is a warning, and is written once the right is granted", a
   expect(await agent.history()).toEqual(["1 superseded a", "2 deployed b"]);
 });
 
+test("a failure that may pass is a warning only once the retry has failed too", async () => {
+  const agent = await runRelease(releaseAt("a"));
+  agent.cluster.onRequest = (line) => {
+    if (line.includes("sh.helm.release")) throw new ClusterError("conflict", "busy");
+  };
+  await agent.push(releaseAt("b"));
+  expect(agent.warnings()).toEqual([]);
+  await agent.clock.advance(21_000);
+  expect(agent.warnings()).toMatchObject([{ what: expect.stringMatching(/not written.*busy/) }]);
+});
+
 test("a record that is too large for a Secret is a warning", async () => {
   const x = createHash("shake256", { outputLength: 420_000 }).digest("base64url");
   const agent = await runRelease(releaseAt(x));
