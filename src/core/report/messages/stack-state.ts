@@ -1,5 +1,5 @@
 import { joinSentences } from "../../model/base/sentences.ts";
-import { countText } from "../../model/base/text.ts";
+import { countText, shortCommit } from "../../model/base/text.ts";
 import { timeText } from "../../model/base/time.ts";
 import { explainUpgradeHold, REASONS } from "../../rollout/reasons.ts";
 import { isSelfBlocker } from "../../rollout/verdict.ts";
@@ -204,10 +204,10 @@ function explainRejectedTip(stack: StackStatus): string | undefined {
   // Without a newest commit (`tip`), the errors are in the arguments or the configuration.
   if (tip === "") return `not synced: ${count}`;
   const revisionText = revision === "" ? "nothing is deployed yet" : explainLastGood(stack);
-  return joinSentences([
-    `${nameChange(stack, tip)} is not applied because it has ${count}`,
-    revisionText,
-  ]);
+  // If an input from the cluster caused the errors, the last change in Git is the one that runs.
+  const change = nameChange(stack, tip);
+  const rejected = change === nameChange(stack) ? shortCommit(tip) : change;
+  return joinSentences([`${rejected} is not applied because it has ${count}`, revisionText]);
 }
 
 /** The last valid revision may never have run. Empty if it waits for approval, which has its own sentence. */

@@ -1,6 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variable expressions are the subject
 import { expect, test } from "vitest";
+import { shortCommit } from "../../../../src/core/model/base/text.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -238,3 +240,13 @@ test.each([
     expect(agent.valueOf("a")).toBe(expected);
   },
 );
+
+test("a tip that an input has made invalid is not named like the commit that runs", async () => {
+  const agent = await runWithInputs({ "clusters/prod/a.yaml": configMapText("a", "${TOKEN}") });
+  agent.cluster.remove("Secret/shop/vars");
+  await agent.clock.advance(10_000);
+  const tip = await agent.push({ "README.md": "unrelated" });
+  expect(describeState(agent.stackOf("prod").status).text).toBe(
+    `${shortCommit(tip)} is not applied because it has 1 validation error. The stack stays at ${shortCommit(agent.firstCommit)}`,
+  );
+});
