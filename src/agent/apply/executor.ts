@@ -141,7 +141,7 @@ export class Executor {
       const key = objectKey(step.ref.id);
       const outcome = finishedWrites.get(key)?.outcome ?? outcomes.results.get(key) ?? SKIPPED;
       results.set(key, outcome);
-      steps.push(...describeStep(key, "why" in step ? step.why : "prune", outcome));
+      steps.push(...describeStep(key, "why" in step ? nameWrite(step) : "prune", outcome));
       writes += countWrites(step, outcome);
     }
     for (const [key, outcome] of outcomes.acknowledgements) {
@@ -336,6 +336,10 @@ function withSlowWritePlans(plan: Plan, finishedWrites: ReadonlyMap<ObjectKey, S
     active: plan.active.map(replace),
     orphans: plan.orphans.map((each) => finishedWrites.get(objectKey(each.ref.id))?.orphan ?? each),
   };
+}
+
+function nameWrite({ defersRestart, why }: WriteStep): PassStep["why"] {
+  return why === "restart" && defersRestart ? "change" : why;
 }
 
 function describeStep(id: string, why: PassStep["why"], { kind }: Outcome): readonly PassStep[] {

@@ -4,6 +4,7 @@ import type { Mode } from "../model/base/mode.ts";
 import { labelOf } from "../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../model/object/object-id.ts";
 import type { Observation } from "../model/object/observation.ts";
+import { templateChangeRollsPods } from "../plan/apply/pod-replacement.ts";
 import {
   type Association,
   indexAssociations,
@@ -139,6 +140,10 @@ function findNoRestartReason(
   if (restartAnnotationOf(manifest.body) === "off") return `${CONTROL_KEYS.restart} is off`;
   const mode = inputs.modeOf(manifest);
   if (mode !== "enforce") return `its mode is ${mode}`;
+  const write = { live: manifest.body, desired: undefined, revertedPaths: [] };
+  if (templateChangeRollsPods(manifest.id, write) === false) {
+    return "it is paused, or its update strategy keeps its pods";
+  }
   if (!restarts.imagePullSecrets && podReferences.every((each) => each.isImagePullSecret)) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }

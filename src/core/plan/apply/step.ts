@@ -44,6 +44,7 @@ import { withoutAllowedPaths } from "../drift/revert.ts";
 import type { WriteStep } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findBlockingDefaults, findBlockingLeftovers } from "./blocking-fields.ts";
+import { defersRestart } from "./pod-replacement.ts";
 
 /**
  * Builds the step of a write. The step first transfers to Lockstep the fields that its apply must
@@ -69,6 +70,7 @@ export function planStep(
       : planOwnershipTransfers(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
+    ...(item.restart.isDue && defersRestart(item) && { defersRestart: true }),
     ...(item.restart.isDue && item.restart.isFromCommit && { restartsForCommit: true }),
     // Several stacks may declare a Namespace, and the first to create it owns it.
     ...(live === undefined && kindKey(ref.id) === "Namespace" && { isOnlyIfAbsent: true }),

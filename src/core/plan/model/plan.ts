@@ -134,6 +134,8 @@ export interface WriteStep {
   readonly after: readonly ObjectKey[];
   /** The Secrets and ConfigMaps for which this step restarts the pods. */
   readonly restartsFor: readonly ObjectKey[];
+  /** The workload's spec keeps its pods, so `restartsFor` only marks them as outdated. */
+  readonly defersRestart?: true;
   /** A commit has changed one of `restartsFor`. */
   readonly restartsForCommit?: true;
   /**
@@ -168,7 +170,7 @@ export interface PendingChange {
   readonly generated: readonly GeneratedField[];
 }
 
-export type Condition = Pick<ConditionStatus, "type" | "message">;
+export type Condition = Pick<ConditionStatus, "type" | "message" | "needsPerson">;
 
 /** The decision for one object. */
 export interface ObjectPlan {

@@ -16,6 +16,7 @@ import { redactPath } from "../../model/masking/redaction.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { isLastAppliedAnnotationPath } from "../../state/status/drift-entries.ts";
 import { explainFight } from "../../state/wording/fights.ts";
+import { revertRollsPods } from "../apply/pod-replacement.ts";
 import { isLiveAsRendered, isObservedOrSkipped } from "../desired/live-match.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { isToolManager } from "../desired/tool-content.ts";
@@ -34,7 +35,6 @@ import { CONFLICTS_MAX, type ObjectHistory, type Snapshot } from "../model/snaps
 import { isInRevertScope } from "../policy/revert-request.ts";
 import type { Sharing } from "../policy/shared-namespace.ts";
 import type { Decision } from "./decision.ts";
-import { revertRollsPods } from "./pod-replacement.ts";
 
 /** The drifts of one object, each with what happens to it if the step succeeds. */
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {

@@ -13,6 +13,7 @@ import {
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
 import type { ObjectAction } from "../../state/status/status-document.ts";
+import { defersRestart, restartsPods } from "../apply/pod-replacement.ts";
 import { resolveEndpoint } from "../context/endpoints.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { findJobExpiryMs } from "../desired/job-expiry.ts";
@@ -46,7 +47,6 @@ import { describeFight, planDrifts } from "./drifts.ts";
 import { describeFailingPod } from "./failing-pod.ts";
 import { warnOfMixedBuilds } from "./mixed-builds.ts";
 import { chooseObservedPhase, choosePhase, type PhaseDecision } from "./phase.ts";
-import { restartsPods } from "./pod-replacement.ts";
 import { reportPods } from "./pod-report.ts";
 import { describeRestartRateLimit } from "./restarts.ts";
 import { reportStandstill } from "./standstill.ts";
@@ -257,6 +257,7 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
   if (decision.isSkipped) return "skip";
   const { step } = decision;
   if (step?.why === "create" || step?.why === "change") return "apply";
+  if (step?.why === "restart" && step.defersRestart) return "apply";
   // A step that only does bookkeeping leaves the desired state unchanged.
   if (step !== undefined && step.why !== "release" && step.why !== "record") return step.why;
   return actionWithoutWrite(item, decision);
@@ -265,7 +266,8 @@ function chooseAction(item: ObjectState, decision: Decision): ObjectAction {
 function actionWithoutWrite(item: ObjectState, decision: Decision): ObjectAction {
   if (decision.waitsForNextPass) return item.restart.waitsForConfigWrite ? "apply" : "revert";
   // A restart follows in a later pass if this pass changes the workload's Secrets or ConfigMaps.
-  if (item.mode.mode === "enforce" && item.restart.predictedSources.length > 0) return "restart";
+  const isRestartAhead = item.mode.mode === "enforce" && item.restart.predictedSources.length > 0;
+  if (isRestartAhead && !defersRestart(item)) return "restart";
   const isHeld = decision.blockers.length > 0 || decision.error !== undefined;
   const isMissing = item.live === undefined && item.jobOutcome === undefined;
   return isHeld || isMissing ? "hold" : "keep";

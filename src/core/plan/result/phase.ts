@@ -158,7 +158,8 @@ export function phaseOfRollout(
   // A hook that stalls can be replaced by a later commit, so it keeps its deadline.
   if (manualStep !== undefined && item.hook === undefined) {
     const message = `${verdict.message}; ${manualStep}`;
-    return { ...plainPhase("ApplyingChanges"), conditions: [{ type: "Waiting", message }] };
+    const conditions = [{ type: "Waiting", message, needsPerson: true }] as const;
+    return { ...plainPhase("ApplyingChanges"), conditions };
   }
   return phaseOfProgress(item, verdict, rollout, context);
 }

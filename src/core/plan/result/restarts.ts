@@ -9,6 +9,7 @@ import {
   rateLimitRules,
   recordChangedSources,
 } from "../../rollout/restart/rate-limit.ts";
+import { defersRestart } from "../apply/pod-replacement.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { type Condition, earliest } from "../model/plan.ts";
 import type { Snapshot } from "../model/snapshot.ts";
@@ -59,9 +60,11 @@ const SUSPENDED_TEXT = "its pods are not restarted while the stack is suspended"
 /** The maximum number of Secrets and ConfigMaps that one message names. */
 const NAMES_MAX = 3;
 
-function explainRestartTiming({ mode, restart }: ObjectState, decision: Decision): string {
+function explainRestartTiming(item: ObjectState, decision: Decision): string {
+  const { mode, restart } = item;
   if (mode.mode !== "enforce") return `its pods are not restarted in mode ${mode.mode}`;
   if (decision.isSkipped) return "its pods are not restarted while it is skipped";
+  if (defersRestart(item)) return "its pods are not restarted, because its spec keeps them";
   if (restart.changedSources.length === 0) return "its pods restart after this change is applied";
   if (restart.deferredUntilMs !== undefined) {
     return `its pods restart again at ${timeText(formatTime(restart.deferredUntilMs))} (rate-limited)`;

@@ -3,6 +3,7 @@ import { preciseTime } from "../../model/base/period.ts";
 import { formatTime } from "../../model/base/time.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { changesTemplate } from "../../plan/apply/pod-replacement.ts";
 import { changesContent } from "../../plan/context/operator-inputs.ts";
 import {
   isRevertOrBookkeeping,
@@ -11,7 +12,6 @@ import {
   type WriteStep,
 } from "../../plan/model/plan.ts";
 import type { Snapshot } from "../../plan/model/snapshot.ts";
-import { changesTemplate } from "../../plan/result/pod-replacement.ts";
 import { findLastReadyTime, findUntroubledStart, hasPods } from "../../rollout/crashes/runs.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
 import type { RolloutWatch, WatchedWorkload } from "../../state/status/judgement.ts";

@@ -11,9 +11,9 @@ import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { isJsonEqual, type JsonObject, textAt } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { type ObjectId } from "../../model/object/object-id.ts";
+import { templateChangeRollsPods } from "../../plan/apply/pod-replacement.ts";
 import { withoutPaths } from "../../plan/desired/request-body.ts";
 import { type PendingChange, type WriteStep } from "../../plan/model/plan.ts";
-import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
 import { type ObjectDiff, type ObjectStatus } from "../../state/status/status-document.ts";
 import { type DiffOptions, diffFields } from "./fields.ts";
 

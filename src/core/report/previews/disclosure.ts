@@ -4,9 +4,9 @@ import { countText, listText } from "../../model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../model/object/json.ts";
 import { podTemplateOf } from "../../model/object/live-object.ts";
 import { objectKey } from "../../model/object/object-id.ts";
+import { templateChangeRollsPods } from "../../plan/apply/pod-replacement.ts";
 import { type OrphanPlan } from "../../plan/model/plan.ts";
 import { type Snapshot } from "../../plan/model/snapshot.ts";
-import { templateChangeRollsPods } from "../../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import {
   type BlockerStatus,

@@ -495,7 +495,7 @@ function summarizeRestarts({
   const restarts = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
-    return step.restartsFor.map((source) => ({ source, consumer }));
+    return step.defersRestart ? [] : step.restartsFor.map((source) => ({ source, consumer }));
   });
   const newRestarts = [...Map.groupBy(restarts, ({ source }) => source)].map(
     ([source, group]): RestartStatus => ({

@@ -118,6 +118,8 @@ const condition = z.object({
   ]),
   since: z.string(),
   message: z.string(),
+  /** Set on `Waiting` if the object's own spec leaves the next step to a person. */
+  needsPerson: z.literal(true).exactOptional(),
 });
 export type ConditionStatus = ReadonlyOutput<typeof condition>;
 

@@ -48,7 +48,7 @@ export function listConcerns(
   const isContested =
     status.fights.length > 0 &&
     findContestedId({ ...status, drift: selectRelevantDrift(status) }) !== undefined;
-  if (isContested && reasons.length > 0) return [PERSON];
+  if (reasons.length > 0 && (isContested || hasManualWait(status))) return [PERSON];
   return reasons
     .filter((each, index) => index === 0 || INDEPENDENT_REASONS.has(each))
     .flatMap((reason) => {
@@ -57,6 +57,10 @@ export function listConcerns(
       if (concerns.length > 0) return concerns;
       return tone === "wait" || progress === "continues" ? AUTOMATIC : PERSON;
     });
+}
+
+function hasManualWait({ objects }: StackStatus): boolean {
+  return withoutReady(objects).some(({ conditions }) => conditions.some((it) => it.needsPerson));
 }
 
 /** While an object is held, a step reads as the way to end that, so only the drift of what it waits for gets one. */

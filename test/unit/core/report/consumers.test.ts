@@ -37,6 +37,13 @@ test.each<Row>([
     expected: "restart: it has the label lockstep.dev/watched-by: lockstep",
   },
   {
+    what: "a workload that is updated OnDelete",
+    kind: "apps/v1 StatefulSet",
+    body: { spec: { ...WORKLOAD_BODY.spec, updateStrategy: { type: "OnDelete" } } },
+    labels: { "lockstep.dev/watched-by": "lockstep" },
+    expected: "none: it is paused, or its update strategy keeps its pods",
+  },
+  {
     what: "a Secret labelled for another agent",
     kind: "apps/v1 Deployment",
     body: WORKLOAD_BODY,

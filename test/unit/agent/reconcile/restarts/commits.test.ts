@@ -261,3 +261,13 @@ test("with secrets.watch: all, a rotation restarts only the workloads that read 
   const restarted = Object.keys(pods).filter((name) => stack.rollouts(name) > 0);
   expect(restarted).toEqual(["env", "volume", "item"]);
 });
+
+test("a workload that is updated OnDelete gets a new template, and is not said to restart", async () => {
+  const spec = { ...objectAt(web(), "spec"), updateStrategy: { type: "OnDelete" } };
+  const stack = await openRestartStack([], [app({ a: "1" }), { ...web(), spec }]);
+  await stack.commit(app({ a: "2" }), { ...web(), spec });
+  expect(stack.condition("RestartDue")).toContain("its pods are not restarted");
+  await stack.settle(10_000);
+  expect(stack.rollouts()).toBe(1);
+  expect(stack.status.restarts ?? []).toEqual([]);
+});

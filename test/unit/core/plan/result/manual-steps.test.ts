@@ -131,4 +131,5 @@ test.each(
   expect(plan?.requeueAtMs === undefined ? plan?.conditions[0]?.message : "deadline").toContain(
     step,
   );
+  expect(plan?.conditions.some(({ needsPerson }) => needsPerson)).toBe(step !== "deadline");
 });

@@ -170,3 +170,12 @@ test("what fails during a rollback comes before its fix", () => {
   const status = stackStatus({ ...stalled("web"), rollback: ROLLBACK });
   expect(nextStepText(status)).toContain(`Events of ${idOf("web")}`);
 });
+
+test.each([
+  [{ needsPerson: true }, "needs-person"],
+  [{}, "automatic"],
+] as const)("a rollout that waits with %j is listed as %s", (fields, need) => {
+  const conditions = [{ type: "Waiting", since: AT, message: "", ...fields } as const];
+  const objects = [objectStatus(idOf("web"), { phase: "ApplyingChanges", conditions })];
+  expect(triage([{ status: stackStatus({ objects }) }])[0]?.need).toBe(need);
+});

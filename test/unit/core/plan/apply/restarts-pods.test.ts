@@ -7,12 +7,12 @@ import {
   type ObjectRef,
   objectKey,
 } from "../../../../../src/core/model/object/object-id.ts";
-import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
-import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import {
   restartsPods,
   revertRollsPods,
-} from "../../../../../src/core/plan/result/pod-replacement.ts";
+} from "../../../../../src/core/plan/apply/pod-replacement.ts";
+import type { WriteStep } from "../../../../../src/core/plan/model/plan.ts";
+import type { DryRunResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { configMapManifest, deployment } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");

@@ -88,3 +88,9 @@ export function revertRollsPods({ id, path }: Drift, write: PlannedWrite): boole
   const isInTemplate = path === "/spec/template" || path.startsWith("/spec/template/");
   return isInTemplate && templateChangeRollsPods(id, write) === true;
 }
+
+/** Whether a restart only changes the workload's template, because its spec keeps the running pods. */
+export function defersRestart({ live, ref, wanted }: ObjectState): boolean {
+  const write = live && { live, desired: wanted.expected, revertedPaths: [] };
+  return write !== undefined && templateChangeRollsPods(ref.id, write) === false;
+}
