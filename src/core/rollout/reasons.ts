@@ -133,6 +133,17 @@ export const REASONS = {
     becomesStalled: true,
     message: summaryWithDetail("it is recovering"),
   },
+  RestartLimit: {
+    label: "awaits its turn",
+    cause: "As many workloads are restarting as `secrets.rollAtOnce` allows.",
+    nextStep: "Wait, or raise `secrets.rollAtOnce`.",
+    endsBy: "progress",
+    failsPreview: "never",
+    becomesStalled: false,
+    isPublic: true,
+    isWholeSentence: true,
+    message: ({ want }) => `waits for other workloads to restart: ${want} (secrets.rollAtOnce)`,
+  },
   NoReadyPods: {
     label: "lacks ready pods",
     cause: "A Service's new selector matches no ready pod, while its old one does.",

@@ -87,7 +87,8 @@ export class FakeRestartStack {
   }
 
   /** Runs one pass of the agent, and then the simulated StatefulSet controller. */
-  async pass(): Promise<void> {
+  async pass(afterMs = 0): Promise<void> {
+    if (afterMs > 0) await this.#fake.clock.advance(afterMs);
     await this.#fake.reconciler.source.fetch();
     await this.#fake.reconciler.pass();
     const workloads = [...this.cluster.objects.values()].filter(

@@ -177,7 +177,7 @@ export class DecisionTable {
       entry.manifest.hook !== undefined ||
       (live !== undefined && annotationOf(live, CONTROL_KEYS.hotfix) !== undefined) ||
       plan.blockers.some(isUnlistedKindBlocker) ||
-      isInRateLimitWindow(plan, snapshot);
+      isBudgetChanging(plan, snapshot);
     const expiryMs = dependsOnNow ? snapshot.nowMs : findExpiry(plan, snapshot);
     setOrDelete(this.#expiriesMs, entry, expiryMs === Infinity ? undefined : expiryMs);
   }
@@ -204,24 +204,26 @@ function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
 
 function findExpiry(
   { requeueAtMs = Infinity, nextHistory }: ObjectPlan,
-  { nowMs }: Snapshot,
+  { nowMs, rules }: Snapshot,
 ): number {
   const retryAtMs = nextHistory.refused?.retryAtMs ?? 0;
-  return retryAtMs > nowMs ? Math.min(requeueAtMs, retryAtMs) : requeueAtMs;
+  // The record of restarts is dropped after a window without changes.
+  const lastRestartMs = nextHistory.restarts.whole?.lastActivityMs ?? Infinity;
+  const quietAtMs = lastRestartMs + rateLimitRules(rules.restarts, rules.fights).windowMs;
+  return Math.min(requeueAtMs, quietAtMs, retryAtMs > nowMs ? retryAtMs : Infinity);
 }
 
 /**
- * Whether a fight or a restart is within its rate-limit window, during which its budget changes
- * continuously. `whole` counts for the object as a whole, not for one path.
+ * Whether a rate limit's budget changes continuously: a fight is within its window, or a workload that
+ * was restarted has another changed source. `whole` counts for the object as a whole, not for one path.
  */
-function isInRateLimitWindow(
+function isBudgetChanging(
   { nextHistory: { fights, restarts } }: ObjectPlan,
   { rules, nowMs }: Snapshot,
 ): boolean {
   return (
     (fights.whole !== undefined && !isQuiet(fights.whole, { rules: rules.fights, nowMs })) ||
-    (restarts.whole !== undefined &&
-      !isQuiet(restarts.whole, { rules: rateLimitRules(rules.restarts, rules.fights), nowMs }))
+    restarts.whole?.isDrifted === true
   );
 }
 
