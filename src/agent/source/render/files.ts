@@ -45,6 +45,9 @@ import { attachesSubmodules, ExpandedCommit } from "./submodules.ts";
 /** The maximum number of concurrent blob reads. */
 const READS_MAX = 16;
 
+/** A stack may have any number of files that are no manifests. Other work gets a turn after this many. */
+const FILES_PER_STEP = 500;
+
 interface SourceOptions extends SelectionOptions {
   /** The file names that mark a folder as a build, such as `Chart.yaml`. */
   readonly markers: readonly string[];
@@ -98,6 +101,7 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
     ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
+  if (entries.length > FILES_PER_STEP) await takeTurn();
   const { selection: directorySelection, kustomize } = await selectDirectory(
     async (directory) =>
       options.isChartOnly === true
@@ -107,9 +111,7 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
   );
   const selection = await withPublishedChart(directorySelection, options);
   const limit = pLimit(READS_MAX);
-  const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
-    inspectUnrenderedFile(file, options),
-  );
+  const skippedInputs = await inspectUnrenderedFiles(selection.unrecognized, options);
   const overrideProblems = await limit.map(
     hasTrait(options.conventions, "ignoresOverrideFiles") ? [] : selection.overrides,
     async ({ path, entry }) => {
@@ -130,7 +132,7 @@ async function selectIn(commit: string, options: SourceOptions): Promise<SourceS
       ...selection.builds.filter((_, index) => isSkipped[index] === true).map(({ path }) => path),
       ...(obeysRules ? [...fluxRules.keys()] : []).filter((path) => hasManifestExtension({ path })),
     ],
-    unread: [...selection.unread, ...skippedInputs.flat()],
+    unread: [...selection.unread, ...skippedInputs],
     problems: [
       ...(obeysRules
         ? [
@@ -287,14 +289,31 @@ async function readText({ oid }: TreeEntry, source: RenderSource): Promise<strin
   return decodeText(await source.readBytes(oid)).text;
 }
 
+async function inspectUnrenderedFiles(
+  files: readonly SelectedFile[],
+  options: SourceOptions,
+): Promise<readonly SkippedInput[]> {
+  const limit = pLimit(READS_MAX);
+  const skippedInputs: SkippedInput[] = [];
+  for (let start = 0; start < files.length; start += FILES_PER_STEP) {
+    if (files.length > FILES_PER_STEP) await takeTurn();
+    const results = await limit.map(files.slice(start, start + FILES_PER_STEP), async (file) =>
+      inspectUnrenderedFile(file, options),
+    );
+    skippedInputs.push(...results.flat());
+  }
+  return skippedInputs;
+}
+
 /** Reports a file that no renderer reads if it may define objects. Such a file blocks pruning. */
 async function inspectUnrenderedFile(
   file: SelectedFile,
   { source, cache }: SourceOptions,
 ): Promise<readonly SkippedInput[]> {
-  const key = `${file.path}\n${file.entry.oid}`;
+  // Of the path, only the extension matters, so copies of a file share one entry.
+  const key = `${file.path.slice(file.path.lastIndexOf("."))}\n${file.entry.oid}`;
   const cached = cache.inspectedFiles.get(key);
-  if (cached !== undefined) return cached;
+  if (cached !== undefined) return cached.map(({ fault }) => ({ where: file.path, fault }));
   let reason: string | undefined;
   try {
     reason = explainUnreadFile(file.path, await source.readBytes(file.entry.oid));
