@@ -64,6 +64,10 @@ COPY --from=tools /tools/ /usr/local/bin/
 WORKDIR /app
 COPY --from=build --chown=root:root /app/node_modules ./node_modules
 COPY --from=build --chown=root:root /tmp/package ./
+# Any command fills the cache of compiled code. It is portable so that every user id finds it, and only root may
+# write to it. Node ignores it on a CPU with other features.
+ENV NODE_COMPILE_CACHE=/app/compile-cache NODE_COMPILE_CACHE_PORTABLE=1
+RUN node dist/main.js explain Stalled >/dev/null && chmod -R u=rwX,go=rX compile-cache
 USER 65532:65532
 VOLUME ["/work"]
 # The probes and the metrics; the page listens on the container's own loopback.

@@ -89,7 +89,6 @@ import { OutputMask } from "./core/model/masking/output-mask.ts";
 import type { WriteGuard } from "./ports/cluster-port.ts";
 import type { PullRequestPorts } from "./ports/pull-request-ports.ts";
 import type { SourcePort } from "./ports/source-port.ts";
-import { serveAgent } from "./web/servers.ts";
 import { neverOffload } from "./workers/pool.ts";
 
 const credentials = new ConfiguredCredentials(new KnownCredentials(), process.env);
@@ -311,8 +310,10 @@ async function serve(...[config, liveState]: Parameters<CommandContext["serve"]>
     provider,
     log,
   };
+  metrics.observeProcess();
   metrics.observeStacks(liveState.readHealth);
   const now = clock.now.bind(clock);
+  const { serveAgent } = await import("./web/servers.ts");
   return serveAgent(agent, { ...liveState, metrics, log, now, readSecret, login });
 }
 

@@ -3,7 +3,6 @@ import { invariant } from "../core/model/base/invariant.ts";
 import type { PageAddress } from "../ports/page-client.ts";
 import type { Command, CommandOf } from "./arguments/command.ts";
 import { SERVER_COMMANDS } from "./arguments/server-options.ts";
-import { runUntilStopped } from "./commands/run.ts";
 import { loadAdHocConfig, printAdHocCluster } from "./context/ad-hoc-stack.ts";
 import {
   type ChildSearch,
@@ -246,7 +245,7 @@ async function runOnConfig(command: ConfigCommand, context: CommandContext): Pro
   const loaded = parsed.value;
   switch (command.name) {
     case "run":
-      return runUntilStopped(command, loaded, context);
+      return (await import("./commands/run.ts")).runUntilStopped(command, loaded, context);
     case "cluster":
       return (await import("./commands/cluster.ts")).runCluster(loaded.config, context);
     case "check":

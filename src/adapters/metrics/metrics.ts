@@ -1,5 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "@prometheus-io/client";
+import { once } from "../../core/model/base/memoize.ts";
 import type {
   InternalErrorMetrics,
   MetricsPort,
@@ -18,16 +19,17 @@ interface ScrapedMetrics
    * other stacks.
    */
   observeStacks(read: () => readonly StackHealth[]): void;
+  /** Adds the default process metrics, which sample the event loop from then on. */
+  observeProcess(): void;
   /** The Prometheus text format. */
   text(): Promise<string>;
   /** The `Content-Type` of `text()`. */
   readonly contentType: string;
 }
 
-/** Creates the metrics in a registry of their own, which also has the default process metrics. */
+/** Creates the metrics in a registry of their own. */
 export function createMetrics(): ScrapedMetrics {
   const registry = new Registry();
-  registerProcessMetrics(registry);
   const instruments = createInstruments(registry);
   let readStacks: (() => readonly StackHealth[]) | undefined;
   let scrapedStacks: readonly StackHealth[] = [];
@@ -59,6 +61,7 @@ export function createMetrics(): ScrapedMetrics {
   }
 
   return {
+    observeProcess: once(() => registerProcessMetrics(registry)),
     passStarted(stack) {
       stacksWithSeries.add(stack);
       passStartMsByStack.set(stack, performance.now());

@@ -28,6 +28,7 @@ test("the event loop's lag is reported as if it were sampled every 10 ms", async
     });
   onTestFinished(() => monitor.mockRestore());
   const metrics = createMetrics();
+  metrics.observeProcess();
   await metrics.text();
 
   const samples = (await metrics.text()).matchAll(
@@ -104,6 +105,7 @@ test("a fight has a gauge until it ends", async () => {
 
 test("includes process metrics, and keeps two registries separate", async () => {
   const [one, other] = [createMetrics(), createMetrics()];
+  one.observeProcess();
   one.written({ stack: "shop", verb: "apply", count: 1 });
   expect(await one.text()).toContain("process_resident_memory_bytes");
   expect((await lockstepSamples(other)).filter((line) => line.includes("writes"))).toEqual([]);

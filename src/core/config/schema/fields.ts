@@ -25,10 +25,12 @@ export function section<Shape extends z.ZodRawShape>(
 export function text<Value>(
   check: (rawValue: string) => Checked<Value>,
 ): z.ZodPipe<z.ZodString, z.ZodTransform<Awaited<Value>, string>> {
-  const emptyResult = check("");
-  const expectedFormat = emptyResult.ok ? "text" : emptyResult.expected;
+  function describeFormat(): string {
+    const emptyResult = check("");
+    return emptyResult.ok ? "text" : emptyResult.expected;
+  }
   return z
-    .string({ error: () => encodeIssueData(expectedFormat) })
+    .string({ error: () => encodeIssueData(describeFormat()) })
     .transform((rawValue, context): Value => {
       const checked = check(rawValue);
       if (checked.ok) return checked.value;

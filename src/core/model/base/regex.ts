@@ -2,6 +2,7 @@
 // agent, and it is the syntax of Flux, Argo CD and CEL. See https://github.com/google/re2/wiki/Syntax.
 
 import { RE2JS, RE2JSException } from "re2js";
+import { once } from "./memoize.ts";
 
 /** The work for each character grows with the compiled size, which `a{1000}` multiplies. */
 const INSTRUCTIONS_MAX = 5_000;
@@ -23,30 +24,31 @@ const WIDE_RANGE = /-(?:\\x\{([\da-fA-F]+)\}|\\?(\P{ASCII}))/gu;
 const TOKEN =
   /\\Q.*?(?:\\E|$)|\(\?[a-zA-Z-]*\)|\\[pPx]\{\^?\w*\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\{(?:\d+,)?(\d+),?\}|./gs;
 
-/** A compiled regular expression. Two with the same source are deeply equal. */
+/** A regular expression, compiled at its first use. Two with the same source are deeply equal. */
 export class Regex {
   readonly source: string;
-  readonly #re2: RE2JS | undefined;
+  readonly #re2 = once((): RE2JS | undefined => {
+    const compiled = compile(this.source);
+    return typeof compiled === "string" ? undefined : compiled;
+  });
 
   /** @param source Must be valid for RE2, or else for JavaScript. See `findRe2Error`. */
   constructor(source: string) {
     this.source = source;
-    const compiled = compile(source);
-    this.#re2 = typeof compiled === "string" ? undefined : compiled;
   }
 
   /** The most work for each character of a text. */
   get instructionCount(): number {
-    return this.#re2?.programSize() ?? 0;
+    return this.#re2()?.programSize() ?? 0;
   }
 
   /** Whether any part of the text matches. */
   test(text: string): boolean {
-    return this.#re2?.test(text) ?? new RegExp(this.source).test(text);
+    return this.#re2()?.test(text) ?? new RegExp(this.source).test(text);
   }
 
   testWhole(text: string): boolean {
-    return this.#re2?.testExact(text) ?? new RegExp(`^(?:${this.source})$`).test(text);
+    return this.#re2()?.testExact(text) ?? new RegExp(`^(?:${this.source})$`).test(text);
   }
 }
 
