@@ -464,6 +464,7 @@ export class PlannerState {
     const { cache } = this.#deps;
     const nowMs = this.#setup.ports.clock.now();
     for (const result of queryResults) {
+      if (this.#builder.confirmSource(result)) continue;
       this.#builder.add(result, nowMs);
       if (result.type === "config-source") cache.recordReferenceRead(result.object, result.value);
       if (result.type === "object" && result.value.kind === "absent") {

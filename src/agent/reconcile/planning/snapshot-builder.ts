@@ -1,4 +1,5 @@
 import { setOrDelete } from "../../../core/model/base/collections.ts";
+import { resourceVersionOf } from "../../../core/model/object/live-object.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import {
@@ -38,6 +39,7 @@ type KeyedParts = Pick<
   | "observations"
   | "rollouts"
   | "freshlyRead"
+  | "confirmedSources"
   | "stackChecks"
   | "dependents"
   | "earlierManifests"
@@ -83,6 +85,8 @@ export class SnapshotBuilder {
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #freshlyRead = new Set<ObjectKey>();
+  readonly #confirmedSources = new Set<ObjectKey>();
+  #sources: ObservedState["sources"];
   /** Objects with a slow request. */
   readonly #slowKeys = new Set<ObjectKey>();
   /** Objects whose cached entry is overridden for this pass only. */
@@ -93,6 +97,7 @@ export class SnapshotBuilder {
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
       freshlyRead: this.#freshlyRead,
+      confirmedSources: this.#confirmedSources,
       stackChecks: this.#stackChecks,
       dependents: this.#dependents,
       earlierManifests: this.#earlierManifests.values,
@@ -116,6 +121,7 @@ export class SnapshotBuilder {
    * slow request do not expire, so that it makes progress even if each dry run is slow.
    */
   beginPass(observed: ObservedState, nowMs: number): void {
+    this.#sources = observed.sources;
     for (const results of this.#allResults) results.expire(nowMs, this.#slowKeys);
     for (const key of [...this.#overriddenKeys, ...observed.changedKeys]) {
       setOrDelete(this.#observations, key, observed.observations.get(key));
@@ -129,6 +135,7 @@ export class SnapshotBuilder {
     for (const perPassCollection of [
       this.#overriddenKeys,
       this.#freshlyRead,
+      this.#confirmedSources,
       this.#slowKeys,
       this.#dependents,
       this.#pods,
@@ -169,6 +176,21 @@ export class SnapshotBuilder {
     };
     show({ kind: "absent" });
     return plan().finally(() => show(undefined));
+  }
+
+  /** Records the read of a Secret or ConfigMap if it only confirms the cache, and returns whether it does. */
+  confirmSource(result: QueryResult): boolean {
+    if (result.type !== "config-source") return false;
+    const key = result.object;
+    const { observation } = result.value;
+    const member = this.#observations.get(key);
+    const cached =
+      this.#sources?.watched.get(key) ?? (member?.kind === "present" ? member.object : undefined);
+    const read = observation.kind === "present" ? observation.object : undefined;
+    if (!cached || !read || this.#sources?.read.has(key) === true) return false;
+    if (resourceVersionOf(cached) !== resourceVersionOf(read)) return false;
+    this.#confirmedSources.add(key);
+    return true;
   }
 
   /** Adds a query result. An expiry of 0 keeps it for this pass only. */

@@ -330,6 +330,11 @@ export interface Snapshot {
   };
   /** The Secrets and ConfigMaps that the stack's workloads use. */
   readonly sources?: ConfigSourceView;
+  /**
+   * The sources that a read in this pass found unchanged. Such a read is not in `sources.read`, so it
+   * replans only the objects that asked for it, and not every consumer.
+   */
+  readonly confirmedSources?: ReadonlySet<ObjectKey>;
   /** No further pass follows in this process, so a restart does not wait for further changes. */
   readonly isSinglePass?: boolean;
   /** The stack is suspended: the plan is reported but not executed. */

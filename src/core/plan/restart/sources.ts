@@ -317,5 +317,6 @@ export function findSourceQueries(
     ...produced,
   ]
     .filter((id) => context.snapshot.sources?.read.get(objectKey(id))?.isFresh !== true)
+    .filter((id) => context.snapshot.confirmedSources?.has(objectKey(id)) !== true)
     .map((id) => ({ type: "config-source", ref: { id, apiVersion: "v1" } }));
 }

@@ -1,7 +1,26 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Planner } from "../../../../../src/core/plan/planner.ts";
 import { consumer, openRestartStack } from "../../../../support/restarts/fake-restart-stack.ts";
 
 const MINUTE_MS = 60_000;
+
+/** Counts how often the planner builds an object's state or decides an object. It yields after each. */
+function countPlannerSteps(): () => number {
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with the planner
+  const { planInSteps } = Planner.prototype;
+  let count = 0;
+  const spy = vi.spyOn(Planner.prototype, "planInSteps");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function* countSteps(this: Planner, snapshot, changed) {
+    const steps = planInSteps.call(this, snapshot, changed);
+    for (let step = steps.next(); ; step = steps.next()) {
+      if (step.done === true) return step.value;
+      count += 1;
+      yield;
+    }
+  });
+  return () => count;
+}
 
 test.each([9, 90])(
   "a rotation costs the same for each of %i workloads, however many wait",
@@ -10,6 +29,7 @@ test.each([9, 90])(
     const workloads = names.map((name) => consumer(name, "db"));
     const stack = await openRestartStack(undefined, workloads);
     const earlierEventCount = stack.cluster.events.length;
+    const readPlannerSteps = countPlannerSteps();
     const entries = new Set<object>();
     stack.putSecret("db", "two");
     for (let pass = 0; pass < count / 3 + 2; pass += 1) {
@@ -26,6 +46,7 @@ test.each([9, 90])(
     expect(events["Held"]).toHaveLength(count - 3);
     expect(events["Restarted"]).toHaveLength(count);
     expect(entries.size).toBeLessThanOrEqual(4 * count);
+    expect(readPlannerSteps()).toBeLessThanOrEqual(15 * count);
   },
 );
 
