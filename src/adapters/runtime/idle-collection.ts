@@ -9,10 +9,10 @@ const CHECK_MS = 5_000;
  * polls of Git, scrapes and open pages, which never end.
  */
 const QUIET_WORK_MS_MAX = 500;
-/** Less growth is not worth a collection. */
-const GROWTH_BYTES_MIN = 8 * MIB;
 /** A burst is over after this time, and what it has cached has expired. */
 const REST_MS = 20_000;
+/** A collection costs in proportion to the heap, so it must be able to free this share of it, and this much. */
+const GROWTH_MIN = { share: 0.25, bytes: 8 * MIB };
 /**
  * A collection blocks for about two milliseconds for each MiB that survives, which after a burst is about half.
  * Larger heaps are left to V8, which works in steps.
@@ -40,16 +40,15 @@ interface Heap {
 export class IdleCollection {
   readonly #heap: Heap;
   #workMs = 0;
-  /** The lowest size since the last collection. */
+  /** The lowest size since the last collection. It is 0 before the first. */
   #sizeBytes = 0;
-  #notBeforeMs = 0;
-  #restAtMs = Infinity;
+  #notBeforeMs = REST_MS;
 
   constructor(heap: Heap) {
     this.#heap = heap;
   }
 
-  /** Forces a collection at the next quiet check. Dropping objects does not make the heap grow. */
+  /** Forces a collection of garbage and code at the next rest. Dropping objects does not make the heap grow. */
   expectGarbage(): void {
     this.#sizeBytes = 0;
   }
@@ -57,16 +56,18 @@ export class IdleCollection {
   /** Call it at regular intervals. */
   check(): void {
     const heap = this.#heap;
-    const isQuiet = heap.workMs() - this.#workMs < QUIET_WORK_MS_MAX;
     const [nowMs, sizeBytes] = [heap.nowMs(), heap.sizeBytes()];
-    const hasGrown = sizeBytes - this.#sizeBytes > GROWTH_BYTES_MIN;
-    const isAffordable = nowMs >= this.#notBeforeMs && sizeBytes <= SIZE_BYTES_MAX;
-    this.#sizeBytes = Math.min(this.#sizeBytes, sizeBytes);
-    if (isQuiet && isAffordable && (hasGrown || nowMs >= this.#restAtMs)) {
-      heap.collect(hasGrown ? "garbage" : "garbage and code");
+    if (heap.workMs() - this.#workMs >= QUIET_WORK_MS_MAX) {
+      this.#notBeforeMs = Math.max(this.#notBeforeMs, nowMs + REST_MS);
+    }
+    const lowestBytes = (this.#sizeBytes = Math.min(this.#sizeBytes, sizeBytes));
+    const hasGrown =
+      sizeBytes - lowestBytes > Math.max(GROWTH_MIN.bytes, GROWTH_MIN.share * lowestBytes);
+    if (hasGrown && nowMs >= this.#notBeforeMs && sizeBytes <= SIZE_BYTES_MAX) {
+      // Much of the code of a start never runs again, whereas that of a commit is needed for the next.
+      heap.collect(lowestBytes === 0 ? "garbage and code" : "garbage");
       this.#sizeBytes = heap.sizeBytes();
       this.#notBeforeMs = nowMs + PAUSE_FACTOR * (heap.nowMs() - nowMs);
-      this.#restAtMs = hasGrown ? nowMs + REST_MS : Infinity;
     }
     this.#workMs = heap.workMs();
   }

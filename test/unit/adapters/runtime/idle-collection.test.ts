@@ -31,27 +31,28 @@ function openHeap({ liveMiB = 60, pauseMs = 40 } = {}) {
 }
 
 describe("IdleCollection", () => {
-  it("waits for the end of a burst, frees the code later, and then does nothing", () => {
+  it("collects once after each burst, and drops the code only after the first", () => {
     const { run, collections } = openHeap();
-    run(20, { workMs: 2_000, garbageMiB: 20 });
-    run(3_600);
-    expect(collections).toEqual(["25 s: garbage", "45 s: garbage and code"]);
+    for (let burst = 0; burst < 2; burst += 1) {
+      run(20, { workMs: 2_000, garbageMiB: 20 });
+      run(980);
+    }
+    expect(collections).toEqual(["40 s: garbage and code", "1040 s: garbage"]);
   });
 
   it("collects beside the steady work of polls and scrapes", () => {
     const { run, collections } = openHeap();
     run(10, { workMs: 2_000, garbageMiB: 20 });
-    run(10, { workMs: 250, garbageMiB: 0 });
-    expect(collections).toEqual(["15 s: garbage"]);
+    run(30, { workMs: 250, garbageMiB: 0 });
+    expect(collections).toEqual(["30 s: garbage and code"]);
   });
 
-  it("keeps the code while bursts follow each other", () => {
+  it("leaves garbage that is little beside the heap", () => {
     const { run, collections } = openHeap();
-    for (let burst = 0; burst < 3; burst += 1) {
-      run(5, { workMs: 2_000, garbageMiB: 20 });
-      run(10);
-    }
-    expect(collections).toEqual(["10 s: garbage", "25 s: garbage", "40 s: garbage"]);
+    run(60);
+    run(5, { workMs: 2_000, garbageMiB: 14 });
+    run(600);
+    expect(collections.slice(1)).toEqual([]);
   });
 
   it("collects what was dropped, although the heap has not grown", () => {
@@ -59,13 +60,13 @@ describe("IdleCollection", () => {
     run(60);
     collection.expectGarbage();
     run(60);
-    expect(collections.slice(2)).toEqual(["65 s: garbage", "85 s: garbage and code"]);
+    expect(collections.slice(1)).toEqual(["65 s: garbage and code"]);
   });
 
   it("collects less often if that takes long", () => {
     const { run, collections } = openHeap({ pauseMs: 200 });
-    run(45, { workMs: 0, garbageMiB: 10 });
-    expect(collections).toEqual(["5 s: garbage", "25 s: garbage", "45 s: garbage"]);
+    run(60, { workMs: 0, garbageMiB: 20 });
+    expect(collections).toEqual(["20 s: garbage and code", "40 s: garbage", "60 s: garbage"]);
   });
 
   it("leaves a heap alone whose collection would block for long", () => {
