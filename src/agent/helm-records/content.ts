@@ -1,9 +1,10 @@
 // The parts of a release. Source: pkg/release/v1 in github.com/helm/helm.
 
-import { stringify } from "yaml";
+import { DEFAULT_SCALAR_STYLE_RULES, dump, SCALAR_STYLE, type ScalarLayout } from "js-yaml";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import type { RenderedFile } from "../../core/manifests/render/rendered-file.ts";
 import { listDocuments } from "../../core/manifests/yaml/parser.ts";
+import { parseScalar, STANDARD_TAG } from "../../core/manifests/yaml/scalars.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import {
   isJsonObject,
@@ -31,10 +32,14 @@ const INSTALL_ORDER = `PriorityClass Namespace NetworkPolicy ResourceQuota Limit
 
 const HOOK = "helm.sh/hook";
 
-/** Helm reads YAML 1.1, in which `yes` and `0644` need quotes. */
-const YAML_OPTIONS = { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false } as const;
+const YAML_OPTIONS = {
+  lineWidth: -1,
+  noRefs: true,
+  quoteStyle: "double",
+  scalarStyleRules: [...Object.values(DEFAULT_SCALAR_STYLE_RULES), quoteForHelm],
+} as const;
 
-/** CRDs and larger objects are recorded as JSON, because formatting YAML takes half a second for each megabyte. */
+/** CRDs and larger objects are recorded as JSON, which is several times quicker to format. */
 const YAML_LENGTH_MAX = 64 * 1024;
 
 /** A hook as the chart renders it. */
@@ -73,8 +78,17 @@ function rankOf({ id }: Manifest): number {
 function formatObject(body: JsonObject): string {
   const object = withoutKeys(body, "annotations", [CONTROL_KEYS.hashInputs]);
   const json = toJsonForYaml(object);
-  if (json.length <= YAML_LENGTH_MAX && !isCrd(idOf(body))) return stringify(object, YAML_OPTIONS);
+  if (json.length <= YAML_LENGTH_MAX && !isCrd(idOf(body))) return dump(object, YAML_OPTIONS);
   return `${json}\n`;
+}
+
+/** js-yaml quotes the strings that YAML 1.1 or 1.2 would misread. Helm also takes `0X1F` and the like for numbers. */
+function quoteForHelm(layout: ScalarLayout): void {
+  const { node, style } = layout;
+  const isPlainString = style === SCALAR_STYLE.PLAIN && node.tag === `${STANDARD_TAG}str`;
+  if (isPlainString && parseScalar(node.value).kind !== "text") {
+    layout.style = SCALAR_STYLE.DOUBLE_QUOTED;
+  }
 }
 
 /** Whether a release of Helm has exactly these objects. Flux adds labels to them. */
