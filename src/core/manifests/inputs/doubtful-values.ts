@@ -69,6 +69,8 @@ function findVaultPlaceholders({ id, body }: Manifest): readonly Path[] {
   const placeholder = hasPath ? /<[^<>\n]+>/ : /<path:[^<>#\n]+#[^<>\n]+>/;
   const isSecret = kindKey(id) === "Secret";
   function search(value: Json, path: Path): readonly Path[] {
+    // A CRD's schema is huge, and has only examples.
+    if (path.at(-1) === "openAPIV3Schema") return [];
     if (typeof value !== "string") {
       return membersOf(value).flatMap(([step, member]) => search(member, [...path, step]));
     }

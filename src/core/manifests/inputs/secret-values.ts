@@ -82,14 +82,21 @@ export class SecretValues {
 
   /** Whether a value holds a secret, plain or encoded. By default, any checksum counts as one. */
   occursIn(value: Json, countsChecksums = true): boolean {
-    if (isJsonList(value)) return value.some((item) => this.occursIn(item, countsChecksums));
-    if (isJsonObject(value)) return this.occursIn(Object.values(value), countsChecksums);
-    const text = String(value);
-    return (
-      (countsChecksums && CHECKSUM.test(text)) ||
-      this.#containsSecret(text) ||
-      this.#containsSecret(decodeBase64Bytes(text) ?? "")
-    );
+    // Each value is searched once, because the schema of a CRD repeats most of itself.
+    const values = new Set([value]);
+    for (const each of values) {
+      if (typeof each === "object" && each !== null) {
+        for (const member of Object.values(each)) values.add(member);
+        continue;
+      }
+      const text = String(each);
+      const isSecret =
+        (countsChecksums && CHECKSUM.test(text)) ||
+        this.#containsSecret(text) ||
+        this.#containsSecret(decodeBase64Bytes(text) ?? "");
+      if (isSecret) return true;
+    }
+    return false;
   }
 
   /**
