@@ -41,10 +41,9 @@ export async function measureScenario(run: Run): Promise<void> {
     const activeRun = { ...run, cluster, agent };
     await pLimit(8).map(range(size.files), async (file) => cluster.writeStatus(size, file));
     await agent.untilInSync(countStacks(size));
-    if (rows.has("idle") || rows.has("idle-requests")) {
-      await delay(SETTLE_MS);
-      await measureIdle(activeRun, await readRequests());
-    }
+    const measuresIdle = rows.has("idle") || rows.has("idle-requests");
+    if (measuresIdle || rows.has("status-writes")) await delay(SETTLE_MS);
+    if (measuresIdle) await measureIdle(activeRun, await readRequests());
     await measureChanges(activeRun);
     const leader = TAKEOVER_ROWS.some((row) => rows.has(row))
       ? await measureTakeovers(activeRun)

@@ -67,9 +67,7 @@ export const helmRenderKeys = {
     upgrade: crdPolicy
       .optional()
       .describe("The policy for `crds/` in every revision after the first."),
-    serverSide: optionalFlag.describe(
-      "Has no effect.",
-    ),
+    serverSide: optionalFlag.describe("Has no effect."),
     skipOtherKinds: optionalFlag.describe(
       "If true, leaves out the objects in `crds/` that are not CRDs, as Flux does.",
     ),

@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
+import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runFakeManager } from "../../../support/agent/fake-manager.ts";
+import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
+import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+
+/** Counts the work from a commit that changes one value until all stacks are at rest. */
+async function countCommit(filesOf: (x: string) => Record<string, string>, settings: JsonObject) {
+  let renders = 0;
+  const renderer: Renderer = {
+    ...CHART_RENDERER,
+    async prepare(...args) {
+      const job = await CHART_RENDERER.prepare(...args);
+      async function run(): ReturnType<typeof job.run> {
+        renders += 1;
+        return job.run();
+      }
+      return { ...job, chartKey: job.key, run };
+    },
+  };
+  const manager = runFakeManager();
+  manager.hooks.renderers = [renderer, ...PLAIN_RENDERERS];
+  const { clock, cluster, passes } = manager;
+  const agent = await runParent(filesOf("old"), settings, manager);
+  await clock.advance(10_000);
+  renders = cluster.requests.length = passes.length = 0;
+  await agent.push(filesOf("new"));
+  const stateWrites = cluster.requests.filter((line) => line.startsWith("apply ConfigMap/agents/"));
+  return {
+    passes: passes.length,
+    requests: cluster.requests.length,
+    stateWrites: stateWrites.length,
+    renders,
+  };
+}
+
+test("the cost of a commit to one object", async () => {
+  const counts = await countCommit((x) => ({ "clusters/prod/a.yaml": configMapText("a", x) }), {
+    children: undefined,
+  });
+  expect(counts).toEqual({ passes: 3, requests: 6, stateWrites: 3, renders: 0 });
+});
+
+test("the cost of a commit to a HelmRelease's values, with that of its parent", async () => {
+  const counts = await countCommit(
+    (x) => ({ ...FLUX_SOURCES, "clusters/prod/db.yaml": helmRelease("db", { values: { x } }) }),
+    FLUX_PARENT,
+  );
+  expect(counts).toEqual({ passes: 7, requests: 18, stateWrites: 5, renders: 1 });
+});
