@@ -11,7 +11,7 @@ const CHECK_MS = 5_000;
 const QUIET_WORK_MS_MAX = 500;
 /** A burst is over after this time, and what it has cached has expired. */
 const REST_MS = 20_000;
-/** A collection costs in proportion to the heap, so it must be able to free this share of it, and this much. */
+/** The heap must have grown by both of these, because a collection costs in proportion to its size. */
 const GROWTH_MIN = { share: 0.25, bytes: 8 * MIB };
 /**
  * A collection blocks for about two milliseconds for each MiB that survives, which after a burst is about half.
@@ -64,7 +64,7 @@ export class IdleCollection {
     const hasGrown =
       sizeBytes - lowestBytes > Math.max(GROWTH_MIN.bytes, GROWTH_MIN.share * lowestBytes);
     if (hasGrown && nowMs >= this.#notBeforeMs && sizeBytes <= SIZE_BYTES_MAX) {
-      // Much of the code of a start never runs again, whereas that of a commit is needed for the next.
+      // Most start-up code never runs again. Later collections keep the code, which the next commit needs.
       heap.collect(lowestBytes === 0 ? "garbage and code" : "garbage");
       this.#sizeBytes = heap.sizeBytes();
       this.#notBeforeMs = nowMs + PAUSE_FACTOR * (heap.nowMs() - nowMs);

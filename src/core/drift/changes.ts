@@ -85,7 +85,7 @@ function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Ch
   return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
 }
 
-/** Once Git changes a list with repeats, it is managed again, but nobody has edited it. */
+/** Whether a live list differs from the applied one only by repeated items, which is not a manual edit. */
 function isOnlyRepeated({ git = {}, input }: DriftAnalysis, { path }: Change): boolean {
   return findEquivalentLists(git, input.live).some((each) => each.path === formatPath(path));
 }

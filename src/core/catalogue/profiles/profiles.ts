@@ -44,7 +44,7 @@ export interface Profile {
   readonly appliesAllAfterHooks: boolean;
   /** Whether the existing CRDs of a chart's `crds/` stay as they are, unless `helm.crds` says otherwise. */
   readonly keepsExistingCrds: boolean;
-  /** Whether a new Helm record has the apply method of the previous one, with which the tool would go on. */
+  /** Whether a new Helm record keeps the apply method of the previous one, which the tool uses for its next upgrade. */
   readonly keepsApplyMethod: boolean;
   /** Whether a dependency's copy in `charts/` is rendered even if Chart.yaml asks for another version. */
   readonly usesStaleChartCopies: boolean;
