@@ -8,6 +8,9 @@ import { isInChartFolder } from "../build/pinned-copies.ts";
 
 const CACHED_FILES_MAX = 1_000;
 
+/** A schema in block style, which is nearly all of a CRD's text. */
+const SCHEMA = /^( +)openAPIV3Schema:\r?\n(?:(?:\1 .*)?\r?\n)+/gm;
+
 /** By the file's digest, because CRD files are often huge. */
 const apisByFile = new LRUCache<string, readonly string[]>({
   maxSize: CACHED_FILES_MAX,
@@ -38,7 +41,9 @@ export async function findDefinedApis(files: readonly Buffer[]): Promise<readonl
 async function parseApis(text: string): Promise<readonly string[]> {
   const file = { path: "crds.yaml", text, allowsRepeatedKeys: true };
   await takeTurn();
-  const parsed = await parseFileAsync(file);
+  const outline = await parseFileAsync({ ...file, text: text.replaceAll(SCHEMA, "") });
+  // It is invalid if, for example, an alias refers to an anchor in a schema.
+  const parsed = outline.ok ? outline : await parseFileAsync(file);
   return (parsed.ok ? parsed.value.manifests : parsed.readableManifests)
     .filter(({ id }) => id.kind === "CustomResourceDefinition")
     .flatMap(({ body }) =>
