@@ -20,6 +20,8 @@ const FIRST_FACTOR = hashAt("\u0001".padEnd(FRAGMENT_LENGTH, "\0"), 0);
 
 /** The marks of prefixes have at most this many entries, so that they stay in the processor's cache. */
 const PREFIXES_MAX = 2 ** 18;
+/** Few marks are set then, and each false one costs several substrings. */
+const PREFIXES_PER_SLOT = 64;
 
 /**
  * The fragments of some texts, without regard to case. A hash table holds their positions, because a
@@ -44,7 +46,7 @@ export class Fragments {
     this.#text = texts.join("").replaceAll(IRREGULAR_CASE, "?").toLowerCase();
     this.#shift = Math.clz32(Math.max(2 * this.#text.length, 255));
     this.#slots = new Int32Array(2 ** (32 - this.#shift));
-    this.#prefixes = new Uint8Array(Math.min(this.#slots.length, PREFIXES_MAX));
+    this.#prefixes = new Uint8Array(Math.min(PREFIXES_PER_SLOT * this.#slots.length, PREFIXES_MAX));
     let offset = 0;
     for (const text of texts) {
       this.#add(text, offset);

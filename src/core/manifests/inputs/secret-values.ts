@@ -197,8 +197,9 @@ export class SecretValues {
   }
 
   #containsSecret(text: string): boolean {
+    const fragments = this.#fragments();
     for (let index = 0; index < text.length; index += 1) {
-      if (this.#fragments().matchLengthAt(text, index) > 0) return true;
+      if (fragments.matchLengthAt(text, index) > 0) return true;
     }
     return (
       this.#shortSecrets.size > 0 &&
