@@ -307,15 +307,15 @@ export class Builder {
   }
 
   /**
-   * Runs the first pinned copy beside the first run if a core is idle, because Helm spends most of a
-   * small build on starting. @returns `undefined` if the copy must run afterwards.
+   * Runs the first pinned copy beside the first run if a core is idle, so that a commit waits for only one run.
+   * @returns `undefined` if the copy must run afterwards.
    */
   async #runFirstCopyEarly(
     build: LoadedBuild,
     makeCopies: () => Promise<readonly Files[]>,
     firstRun: Promise<unknown>,
   ): Promise<ProgramResult | undefined> {
-    if (!isSmall(build) || !this.#slots.hasFreeSlot) return undefined;
+    if (!build.isRandom || !this.#slots.hasFreeSlot) return undefined;
     const { connection } = build;
     let hasAllResponses = true;
     const cancelTimer = after(EARLY_COPY_WAIT_MS, () => {
