@@ -20,8 +20,8 @@ import type { LeaseClaim, StackLeases } from "../state/stack-leases.ts";
 import { letChildrenGoFirst, letRelativesRenderFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
 import { storeErrorStatus } from "./error-status.ts";
-import type { KeptWatches } from "./kept-watches.ts";
 import { runStack } from "./loop.ts";
+import type { Restarts } from "./restarts.ts";
 import type { WebhookRouter } from "./webhooks.ts";
 
 /** The delay before a stack that failed is opened again. One that ran for `maxMs` starts over at `firstMs`. */
@@ -37,7 +37,7 @@ export interface ManagedStackDeps {
   readonly clock: ClockPort;
   readonly log: LogPort;
   readonly leases: StackLeases;
-  readonly keptWatches: KeptWatches;
+  readonly restarts: Restarts;
   readonly schedule: SchedulePort;
   readonly registry: StackRegistry;
   readonly webhooks?: WebhookRouter;
@@ -193,7 +193,8 @@ export class ManagedStack {
   }
 
   async #run({ stack, openPreviews }: RunnableStack, signal: AbortSignal): Promise<void> {
-    const { clock, keptWatches, leases, onStatus, registry, schedule } = this.#deps;
+    const { clock, restarts, leases, onStatus, registry, schedule } = this.#deps;
+    restarts.handOverTo(stack);
     const previews = openPreviews?.();
     this.#reconciler = stack;
     this.#setInTransition(false);
@@ -226,7 +227,7 @@ export class ManagedStack {
         onStatus: (status, outcome) => {
           if (this.#attempt?.signal.aborted === true) return;
           onStatus(stack, status, outcome);
-          if (stack.cache.version > 0) keptWatches.release(status.name);
+          if (stack.cache.version > 0) restarts.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           if (parent && outcome?.needsRequeue === false) {
@@ -243,19 +244,18 @@ export class ManagedStack {
       if (leases.lost.aborted) stack.readers.notifier?.endUnstoredOutage();
       await asParent?.stop();
       await stopPreviews?.();
-      this.#keepWatchesForRestart(stack);
+      this.#keepForRestart(stack);
     }
+  }
+
+  #keepForRestart(stack: Reconciler): void {
+    if (!this.#isRestarting || !stack.ownStatus.inSync || this.#attempt?.signal.aborted) return;
+    this.#deps.restarts.keep(stack);
   }
 
   #routeWebhooks(stack: Reconciler, previews?: PreviewPublisher): (() => void) | undefined {
     if (stack.followsParent) return undefined;
     return this.#deps.webhooks?.add(stack, () => previews?.refresh());
-  }
-
-  #keepWatchesForRestart({ cache, ownStatus, source }: Reconciler): void {
-    if (!this.#isRestarting || !ownStatus.inSync || this.#attempt?.signal.aborted) return;
-    const { name } = this.config;
-    this.#deps.keptWatches.keep(name, cache.detachWatches(), source.renderOptions.cache);
   }
 
   /** Starts what a parent does for its children besides its passes. */

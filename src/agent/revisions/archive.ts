@@ -5,6 +5,7 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import { objectAt } from "../../core/model/object/json.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import { partIdsOf, type RevisionEntry } from "../../core/revisions/entry.ts";
+import type { ContentDigester } from "../../core/rollout/restart/source-view.ts";
 import { isRevisionSecret } from "../../core/state/objects/revision-secret.ts";
 import { readLive } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -54,8 +55,9 @@ export class RevisionArchive {
     return new RevisionArchive(own, inherited, deps);
   }
 
-  get groups(): ObjectGroups {
-    return this.#deps.setup.workingSet.call(createGroups, this);
+  /** The id of a group depends only on its content and the keys, so the groups outlast the archive. */
+  groupsFor(keys: ContentDigester): ObjectGroups {
+    return this.#deps.setup.workingSet.call(createGroups, keys);
   }
 
   get #index(): StoreIndex {
@@ -74,9 +76,9 @@ export class RevisionArchive {
     return index.entries.length > 0 && hasPart(index, id) && !this.#damagedIds.has(id);
   }
 
-  markWritten(ids: Iterable<string>): void {
+  markWritten(ids: Iterable<string>, keys: ContentDigester): void {
     for (const id of ids) this.#damagedIds.delete(id);
-    this.groups.retain(this.entries);
+    this.groupsFor(keys).retain(this.entries);
   }
 
   /** Reads parts of an entry. `undefined`, with a warning, if one of them is damaged. */
@@ -101,7 +103,8 @@ export class RevisionArchive {
   }
 
   async readObjects(entry: RevisionEntry): Promise<RevisionObjects | undefined> {
-    return this.read(entry, async (read) => this.groups.decode(entry, read));
+    const { keys } = this.#index;
+    return keys && this.read(entry, async (read) => this.groupsFor(keys).decode(entry, read));
   }
 }
 

@@ -69,7 +69,7 @@ export async function saveRevision(
     if (error instanceof ClusterError && error.code === "quota") await writer.deleteUnusedParts();
     throw error;
   }
-  archive.markWritten(newParts.keys());
+  archive.markWritten(newParts.keys(), keys);
   if (use.isUrgent !== true) await writer.deleteUnusedParts();
 }
 
@@ -96,7 +96,7 @@ async function encodeRevision(
   { use, keys }: { readonly use: RevisionUse; readonly keys: ContentDigester },
 ): Promise<EncodedRevision> {
   const { commit, checkout, inputsId, renderDigest, location, content } = revision;
-  const { objects, texts } = archive.groups.encode(checkout.desired.manifests, use, keys);
+  const { objects, texts } = archive.groupsFor(keys).encode(checkout.desired.manifests, use, keys);
   const parts = new Map(
     objects.groups.map((group) => [group.id, () => texts.get(group.id) ?? encodeObjects(group)]),
   );

@@ -57,7 +57,9 @@ interface BaseRevision extends AssemblyResult {
  */
 export class DesiredStateBuilder {
   #base: BaseRevision | undefined;
-  readonly #digestCache = new WeakMap<
+  /** What the stack built with its earlier settings, until it has a base. */
+  #earlier: AssembledManifests | undefined;
+  #digestCache = new WeakMap<
     Manifest,
     { readonly keyFingerprint: string; readonly manifest: Manifest }
   >();
@@ -66,6 +68,12 @@ export class DesiredStateBuilder {
   readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ rendering }) => rendering !== undefined),
   );
+
+  /** Takes over only what is compared by content, because the other builder had other settings. */
+  continueFrom(earlier: DesiredStateBuilder): void {
+    this.#earlier = earlier.#base?.assembledManifests;
+    this.#digestCache = earlier.#digestCache;
+  }
 
   async assemble(fileList: readonly FileObjects[], options: BuildOptions): Promise<AssemblyResult> {
     const base = this.#base;
@@ -84,9 +92,10 @@ export class DesiredStateBuilder {
       ...options,
       scopeOf: context.scopeOf,
     });
+    const known = base?.assembledManifests ?? this.#earlier;
     const assembly =
-      fullAssembly.ok && base
-        ? { ...fullAssembly, value: reuseUnchanged(base.assembledManifests, fullAssembly.value) }
+      fullAssembly.ok && known
+        ? { ...fullAssembly, value: reuseUnchanged(known, fullAssembly.value) }
         : fullAssembly;
     return { ...context, assembly, files };
   }
@@ -108,6 +117,7 @@ export class DesiredStateBuilder {
         ? base.graph
         : buildGraph(input);
     this.#base = { ...assemblyResult, assembledManifests: assembly.value, graph };
+    this.#earlier = undefined;
     return graph;
   }
 

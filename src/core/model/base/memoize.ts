@@ -54,6 +54,11 @@ export class Memos {
     if (!results.has(subject)) results.set(subject, { rest: [], result });
   }
 
+  /** Takes over the results of another cache, in place of its own. */
+  continueFrom(earlier: Memos): void {
+    this.#results = earlier.#results;
+  }
+
   clear(): void {
     this.#results = new WeakMap();
   }
