@@ -52,14 +52,15 @@ export function openPool(
   settings: ProxySettings,
   options: Pick<
     Pool.Options,
-    "connections" | "keepAliveTimeout" | "headersTimeout" | "bodyTimeout"
+    "connections" | "keepAliveTimeout" | "headersTimeout" | "bodyTimeout" | "allowH2" | "h2Options"
   > & {
     readonly connect: buildConnector.BuildOptions;
   },
 ): Dispatcher {
-  // The callers rely on a connection for each request, so that a silent or aborted one affects no other.
-  const connect = { ...options.connect, allowH2: false };
-  const pool = { ...options, allowH2: false, connect };
+  // By default each request has its own connection, so that a silent or slow one affects no other.
+  const { allowH2 = false } = options;
+  const connect = { ...options.connect, allowH2 };
+  const pool = { ...options, allowH2, connect };
   if (!isProxied(origin, settings)) return new Pool(origin.origin, pool);
   const url = parseProxy(settings.proxy ?? "");
   if (url === undefined) throw new InvalidProxyError();

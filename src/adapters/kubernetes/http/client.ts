@@ -169,12 +169,12 @@ export class ApiClient {
 
   /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
   async openWatch(request: WatchRequest): Promise<ApiStream> {
-    return this.#connection.watchSlots.run(async () => this.#connectWatch(request));
+    return this.#connection.watchSlots.run(async () => this.#openStream(request, "watch"));
   }
 
   /** Like `openWatch`, in a queue of its own: a log may wait for a dead node, and no watch must wait with it. */
   async openLog(request: WatchRequest): Promise<ApiStream> {
-    return this.#connection.logSlots.run(async () => this.#connectWatch(request));
+    return this.#connection.logSlots.run(async () => this.#openStream(request, "log"));
   }
 
   counts(): Readonly<SharedConnection["counts"]> {
@@ -188,14 +188,17 @@ export class ApiClient {
     await this.#connection.transport?.destroy();
   }
 
-  async #connectWatch({ path, accept, idleMs, signal }: WatchRequest): Promise<ApiStream> {
+  async #openStream(
+    { path, accept, idleMs, signal }: WatchRequest,
+    kind: "watch" | "log",
+  ): Promise<ApiStream> {
     signal.throwIfAborted();
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;
     const request = this.#toHttpRequest({ method: "GET", path, accept }, credentials);
     const stream = await this.#connection.restartGuard.rejectEarlyForbidden(
-      transport.openWatch(request, signal, idleMs),
+      transport.openStream(request, { signal, idleMs, hasOwnConnection: kind === "log" }),
       (result) => (result.kind === "refused" ? result.response.status : 200),
     );
     if (stream.kind === "refused" && stream.response.status === 401) {

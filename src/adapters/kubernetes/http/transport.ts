@@ -32,6 +32,13 @@ export interface SendOptions {
   readonly mayWrite?: (() => boolean) | undefined;
 }
 
+interface StreamOptions {
+  readonly signal: AbortSignal;
+  readonly idleMs: number;
+  /** For a reader that may be slow. Its unread data would hold up the other streams of a connection. */
+  readonly hasOwnConnection: boolean;
+}
+
 export interface HttpRequest {
   readonly method: string;
   readonly path: string;
@@ -43,10 +50,15 @@ const CONNECT_TIMEOUT_MS = 10_000;
 /** The default time limit. The API server's own is 60 s, of which a webhook may take 30 s. */
 const REQUEST_TIMEOUT_MS = 65_000;
 const KEEP_ALIVE_MS = 60_000;
+/** As in client-go. An HTTP/2 connection is closed if a ping is still unanswered at the next one. */
+const PING_INTERVAL_MS = 30_000;
 /** The size limit of a response. It is far above any list page of 500 objects seen so far. */
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Keep-alive connections to one server with one set of certificates. Each request in flight has its own connection. */
+/**
+ * Keep-alive connections to one server with one set of certificates. Each request or log in flight has its own
+ * connection. Watches share connections, up to 100 on each, if the server has HTTP/2.
+ */
 export class ApiTransport {
   readonly #server: string;
   readonly #origin: string;
@@ -73,7 +85,11 @@ export class ApiTransport {
       const proxy = { proxy: proxyUrl };
       // `send` has its own time limit, so undici needs no timers.
       this.#requestPool = openPool(url, proxy, { ...options, headersTimeout: 0, bodyTimeout: 0 });
-      this.#watchPool = openPool(url, proxy, options);
+      this.#watchPool = openPool(url, proxy, {
+        ...options,
+        allowH2: allowsHttp2(credentials),
+        h2Options: { pingInterval: PING_INTERVAL_MS },
+      });
     } catch (error) {
       throw translateConnectionError(error, server) ?? error;
     }
@@ -81,7 +97,7 @@ export class ApiTransport {
 
   /**
    * Whether this transport can be used with the credentials. Tokens are sent with each request, so
-   * only the server, certificates and proxy must match.
+   * only the server, certificates, proxy and protocol must match.
    */
   isCompatibleWith(credentials: Credentials): boolean {
     if (credentials === this.#credentials) return true;
@@ -151,10 +167,12 @@ export class ApiTransport {
     });
   }
 
-  /** Starts a watch. It fails when no data arrives for `idleMs`. */
-  async openWatch(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
+  /** Starts a watch or a log. It fails when no data arrives for `idleMs`. */
+  async openStream(request: HttpRequest, options: StreamOptions): Promise<ApiStream> {
+    const { signal, idleMs, hasOwnConnection } = options;
+    const pool = hasOwnConnection ? this.#requestPool : this.#watchPool;
     try {
-      const { statusCode, headers, body } = await this.#watchPool.request({
+      const { statusCode, headers, body } = await pool.request({
         ...this.#withServerUrl(request),
         signal,
         bodyTimeout: idleMs,
@@ -196,8 +214,17 @@ export class ApiTransport {
   }
 }
 
-function connectionKey({ server, tls, proxyUrl }: Credentials): string {
-  return JSON.stringify([server, tls, proxyUrl]);
+function connectionKey(credentials: Credentials): string {
+  const { server, tls, proxyUrl } = credentials;
+  return JSON.stringify([server, tls, proxyUrl, allowsHttp2(credentials)]);
+}
+
+/**
+ * Over HTTP/2, undici joins the values of a repeated header with commas. The API server would take
+ * the kubeconfig's `as-groups` for one group.
+ */
+function allowsHttp2({ headers }: Credentials): boolean {
+  return Object.values(headers).every((value) => typeof value === "string" || value.length < 2);
 }
 
 /** The body of a watch. A broken connection becomes a `ClusterError`. */
@@ -260,6 +287,12 @@ function translateConnectionError(error: unknown, server: string): ClusterError 
 /** Whether no connection was made. The error code for a stopped server depends on the network. */
 export function isConnectFailure(error: unknown): boolean {
   return error instanceof ClusterError && isConnectError(error.cause);
+}
+
+/** Whether a connection was closed because a ping got no answer. undici has no code for that. */
+export function isUnansweredPing(error: unknown): boolean {
+  const cause = error instanceof ClusterError ? error.cause : undefined;
+  return cause instanceof Error && cause.message === "HTTP/2: connection unresponsive";
 }
 
 function codeOf(error: Error): string | undefined {

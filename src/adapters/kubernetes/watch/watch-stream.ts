@@ -13,7 +13,7 @@ import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
-import type { ApiResponse } from "../http/transport.ts";
+import { type ApiResponse, isUnansweredPing } from "../http/transport.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { withSelectedKind } from "./cached-object.ts";
 
@@ -79,8 +79,8 @@ export class WatchStream {
 
   /**
    * Whether a new watch request may continue from the last resource version. False after a failed
-   * connect, any error status but 429, or a long time without data. The cluster may have been
-   * rebuilt or restored meanwhile, and would then accept the old version but send no events.
+   * connect, any error status but 429, an unanswered ping or a long time without data. The cluster may
+   * have been rebuilt or restored meanwhile, and would then accept the old version but send no events.
    */
   get canResume(): boolean {
     // The factor 0.9 allows for undici's idle timer, which is coarse and may fire slightly early.
@@ -96,7 +96,7 @@ export class WatchStream {
   }
 
   /** Runs one watch request to its end. @throws {ClusterError} */
-  async watch({ onOpen, onEvent }: WatchListener, signal: AbortSignal): Promise<void> {
+  async watch(listener: WatchListener, signal: AbortSignal): Promise<void> {
     const { client, selection, times } = this.#target;
     const accept = selection.isMetadataOnly === true ? METADATA_EVENTS_ACCEPT : undefined;
     const stream = await client
@@ -106,11 +106,24 @@ export class WatchStream {
         throw error;
       });
     if (stream.kind === "refused") return this.#handleErrorResponse(stream.response);
-    onOpen();
+    listener.onOpen();
+    try {
+      await this.#readEvents(stream.chunks, listener, signal);
+    } catch (error) {
+      this.#needsNewList ||= isUnansweredPing(error);
+      throw error;
+    }
+  }
+
+  async #readEvents(
+    chunks: AsyncIterable<Buffer>,
+    { onEvent }: WatchListener,
+    signal: AbortSignal,
+  ): Promise<void> {
     const lines = new JsonLines();
     let isFirstEvent = true;
     this.#wasRejected = false;
-    for await (const chunk of stream.chunks) {
+    for await (const chunk of chunks) {
       this.#lastDataAtMs = Date.now();
       for (const line of lines.push(chunk)) {
         signal.throwIfAborted();
