@@ -1,10 +1,11 @@
 import { createSecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
 import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
-import { isJsonObject, type JsonObject, parseJson } from "../../../core/model/object/json.ts";
+import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 import { isConnectError } from "../../http/network-errors.ts";
 import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
+import { parseJsonBody } from "./json-body.ts";
 
 /**
  * An API server response with any status. A body that is not a JSON object is put into
@@ -157,7 +158,7 @@ export class ApiTransport {
         },
         onResponseEnd() {
           cleanUp();
-          resolve(new LazilyParsedResponse(status, Buffer.concat(chunks).toString(), retryAfterMs));
+          resolve(new LazilyParsedResponse(status, chunks, retryAfterMs));
         },
         onResponseError(_, error) {
           activeController = undefined;
@@ -180,15 +181,17 @@ export class ApiTransport {
       });
       const chunks = readChunks(body, this.#server);
       if (statusCode === 200) return { kind: "open", chunks };
-      let text = "";
+      const received: Buffer[] = [];
+      let sizeBytes = 0;
       for await (const chunk of chunks) {
-        text += chunk.toString();
-        if (text.length > RESPONSE_BYTES_MAX) break;
+        received.push(chunk);
+        sizeBytes += chunk.length;
+        if (sizeBytes > RESPONSE_BYTES_MAX) break;
       }
       const retryAfterMs = parseRetryAfter(headers["retry-after"]);
       return {
         kind: "refused",
-        response: new LazilyParsedResponse(statusCode, text, retryAfterMs),
+        response: new LazilyParsedResponse(statusCode, received, retryAfterMs),
       };
     } catch (error) {
       throw translateConnectionError(error, this.#server) ?? error;
@@ -242,24 +245,24 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
 class LazilyParsedResponse implements ApiResponse {
   readonly status: number;
   readonly retryAfterMs: number | undefined;
-  #body: string | JsonObject;
+  #body: Buffer[] | JsonObject;
 
-  constructor(status: number, text: string, retryAfterMs: number | undefined) {
+  constructor(status: number, chunks: Buffer[], retryAfterMs: number | undefined) {
     this.status = status;
     this.retryAfterMs = retryAfterMs;
-    this.#body = text;
+    this.#body = chunks;
   }
 
   get body(): JsonObject {
-    if (typeof this.#body === "string") this.#body = parseBody(this.#body);
+    if (Array.isArray(this.#body)) this.#body = parseBody(Buffer.concat(this.#body));
     return this.#body;
   }
 }
 
 /** Parses a JSON body. Plain text, as in a proxy's error or "404 page not found", becomes `message`. */
-function parseBody(text: string): JsonObject {
-  const value = parseJson(text);
-  return isJsonObject(value) ? value : { message: text.trim() };
+function parseBody(bytes: Buffer): JsonObject {
+  const value = parseJsonBody(bytes);
+  return isJsonObject(value) ? value : { message: bytes.toString().trim() };
 }
 
 /** Converts `Retry-After` to milliseconds. The API server sends seconds, never a date. */

@@ -13,6 +13,9 @@ import { resourcePath } from "./paths.ts";
 /** The `Accept` header for a list of metadata only. */
 export const METADATA_ONLY_ACCEPT =
   "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+/** The same for one object, or for the events of a watch. */
+export const OBJECT_METADATA_ACCEPT =
+  "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 
 interface SearchScope {
   readonly client: ApiClient;

@@ -55,7 +55,7 @@ const EMPTY_OBJECT = Object.freeze({});
 /**
  * Saves memory by replacing each part of `fresh` with the equal part of `similar`. Objects of one
  * kind mostly have the same managedFields, labels and defaults. Only `fresh` is modified, so it
- * must be newly parsed.
+ * must be newly parsed, apart from what is frozen.
  */
 export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
   const shared = shareValue(withSharedSchemas(fresh, "sorted"), similar);
@@ -66,9 +66,13 @@ function shareValue(fresh: unknown, similar: unknown): unknown {
   // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
   if (!isMapOrList(fresh)) return typeof fresh === "string" ? internIfLong(fresh) : fresh;
-  if (!isMarkedCanonical(fresh)) return shareMembers(fresh, similar);
-  // Such a schema has other holders, so it must stay as it is.
+  if (!hasOtherHolders(fresh)) return shareMembers(fresh, similar);
   return isJsonObject(similar) && isJsonEqual(fresh, similar) ? similar : fresh;
+}
+
+/** The schemas and the spec of a CRD are shared already, so they must stay as they are. */
+function hasOtherHolders(value: object): value is JsonObject {
+  return isMarkedCanonical(value) || Object.isFrozen(value);
 }
 
 function shareMembers(fresh: Record<string, unknown>, similar: unknown): unknown {

@@ -4,7 +4,6 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
-  parseJson,
   textAt,
 } from "../../../core/model/object/json.ts";
 import { idOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
@@ -13,7 +12,9 @@ import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
+import { parseJsonBody } from "../http/json-body.ts";
 import { type ApiResponse, isUnansweredPing } from "../http/transport.ts";
+import { OBJECT_METADATA_ACCEPT } from "../resources/kind-search.ts";
 import { describeSelection, resourcePath, selectionQuery } from "../resources/paths.ts";
 import { withSelectedKind } from "./cached-object.ts";
 
@@ -34,9 +35,6 @@ export const WATCH_TIMES = {
    */
   notServedMsMax: 5_000,
 };
-
-const METADATA_EVENTS_ACCEPT =
-  "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json";
 
 export type WatchTimes = Readonly<typeof WATCH_TIMES>;
 
@@ -98,7 +96,7 @@ export class WatchStream {
   /** Runs one watch request to its end. @throws {ClusterError} */
   async watch(listener: WatchListener, signal: AbortSignal): Promise<void> {
     const { client, selection, times } = this.#target;
-    const accept = selection.isMetadataOnly === true ? METADATA_EVENTS_ACCEPT : undefined;
+    const accept = selection.isMetadataOnly === true ? OBJECT_METADATA_ACCEPT : undefined;
     const stream = await client
       .openWatch({ path: this.#path(), accept, idleMs: times.idleMs, signal })
       .catch((error: unknown) => {
@@ -200,10 +198,14 @@ export class JsonLines {
     let start = 0;
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
       this.#append(chunk.subarray(start, end));
-      const line = Buffer.concat(this.#partialLine).toString("utf8").trim();
+      const line = Buffer.concat(this.#partialLine);
       this.#partialLine = [];
       this.#partialLineBytes = 0;
-      if (line !== "") values.push(parseLine(line));
+      const value = parseJsonBody(line);
+      if (value !== undefined) values.push(value);
+      else if (line.toString().trim() !== "") {
+        throw new ClusterError("unreachable", "a watch event is not valid JSON");
+      }
       start = end + 1;
     }
     this.#append(chunk.subarray(start));
@@ -218,10 +220,4 @@ export class JsonLines {
     }
     this.#partialLine.push(part);
   }
-}
-
-function parseLine(line: string): unknown {
-  const value = parseJson(line);
-  if (value === undefined) throw new ClusterError("unreachable", "a watch event is not valid JSON");
-  return value;
 }

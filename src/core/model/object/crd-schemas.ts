@@ -1,6 +1,7 @@
 // The schemas of CRDs are most of the JSON of a platform. Each occurs in a manifest, in stored revisions and in
 // every state of the live object, and repeats large parts of itself. Here equal ones become one value.
 
+import { haveSameItems } from "../base/memoize.ts";
 import { internIfLong } from "../base/text.ts";
 import {
   hasSortedKeys,
@@ -33,7 +34,6 @@ const lastSchemas = new Map<string, WeakRef<JsonObject>>();
 export function withSharedSchemas(object: JsonObject, keyOrder: "kept" | "sorted"): JsonObject {
   if (object["kind"] !== "CustomResourceDefinition") return object;
   const versions = listAt(object, "spec", "versions");
-  if (versions.length === 0) return object;
   const parts = new SharedParts();
   const sharedVersions = versions.map((version) => {
     const schema = objectAt(version, "schema", "openAPIV3Schema");
@@ -41,8 +41,10 @@ export function withSharedSchemas(object: JsonObject, keyOrder: "kept" | "sorted
     if (keyOrder === "kept" && !hasSortedKeys(schema)) return version;
     const key = `${textAt(object, "metadata", "name")} ${textAt(version, "name")}`;
     const shared = shareSchema(key, schema, parts);
+    if (shared === schema) return version;
     return { ...version, schema: { ...objectAt(version, "schema"), openAPIV3Schema: shared } };
   });
+  if (haveSameItems(sharedVersions, versions)) return object;
   return { ...object, spec: { ...objectAt(object, "spec"), versions: sharedVersions } };
 }
 
