@@ -75,6 +75,8 @@ export interface WriteGuard {
 export interface CreateRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly body: JsonObject;
+  /** The result may have only `metadata`, so that a large object is not sent back. */
+  readonly isMetadataOnly?: boolean;
 }
 
 export interface WatchState {

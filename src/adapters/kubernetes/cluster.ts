@@ -19,6 +19,7 @@ import type {
   WatchHandler,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
+import { DefinitionVersions } from "./discovery/definition-versions.ts";
 import { changesDiscovery, Discovery, type KindQuery } from "./discovery/discovery.ts";
 import type { DiscoveredKind } from "./discovery/documents.ts";
 import { KindFactsReader } from "./discovery/kind-facts.ts";
@@ -28,7 +29,11 @@ import type { ApiClient, ApiRequest, ApiResponse } from "./http/client.ts";
 import { readPodLog } from "./pod-log.ts";
 import { reviewAccess } from "./resources/access-review.ts";
 import { readMany } from "./resources/bulk-read.ts";
-import { KindSearch, METADATA_ONLY_ACCEPT } from "./resources/kind-search.ts";
+import {
+  KindSearch,
+  METADATA_ONLY_ACCEPT,
+  OBJECT_METADATA_ACCEPT,
+} from "./resources/kind-search.ts";
 import { listAllObjects } from "./resources/list.ts";
 import {
   describeSelection,
@@ -75,6 +80,7 @@ export class KubernetesCluster implements ClusterPort {
   readonly #discovery: Discovery;
   /** Reads each kind's status fields and replicas field from its CRD. */
   readonly #kindFacts: KindFactsReader;
+  readonly #definitionVersions = new DefinitionVersions();
   readonly #kindSearch = new KindSearch();
   readonly #eventRecorder: EventRecorder;
   readonly #informers: InformerPool;
@@ -261,14 +267,19 @@ export class KubernetesCluster implements ClusterPort {
 
   watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const watchedKind = kindQueryOfSelection(selection);
-    const affectsDiscovery = changesDiscovery(watchedKind);
-    return this.#informers.watch(selection, (key, previous) => {
-      if (affectsDiscovery) this.#invalidateDiscovery(key?.slice(key.lastIndexOf("/") + 1));
+    const findChanges = changesDiscovery(watchedKind)
+      ? this.#definitionVersions.track()
+      : undefined;
+    const watch = this.#informers.watch(selection, (key, previous) => {
+      for (const name of findChanges?.(key, watch.state().objects) ?? []) {
+        this.#invalidateDiscovery(name);
+      }
       // A call without a key reports a new list or a change of the watch's state. Permissions may
       // have changed, so retry reading the kind's CRD if an earlier read was forbidden.
       if (key === undefined) this.#kindFacts.forgetForbidden(watchedKind);
       onChange(key, previous);
     });
+    return watch;
   }
 
   async isAllowed(permission: Permission): Promise<boolean> {
@@ -304,10 +315,12 @@ export class KubernetesCluster implements ClusterPort {
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
 
-  async #create({ ref, body, mayWrite }: CreateRequest, extraQuery: string): Promise<JsonObject> {
+  async #create(create: CreateRequest, extraQuery: string): Promise<JsonObject> {
+    const { ref, body, mayWrite, isMetadataOnly = false } = create;
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
     const query = `${this.#managerQuery}&${STRICT_VALIDATION_QUERY}${extraQuery}`;
-    const request = { method: "POST", path: `${path}?${query}`, mayWrite } as const;
+    const accept = isMetadataOnly ? OBJECT_METADATA_ACCEPT : undefined;
+    const request = { method: "POST", path: `${path}?${query}`, accept, mayWrite } as const;
     const response = await sendManifest(body, {
       send: async (manifest) => this.#send(ref, { ...request, body: manifest }),
     });

@@ -29,7 +29,7 @@ const AGGREGATED_DISCOVERY_ACCEPT =
 
 const API_SERVICES_PATH = "/apis/apiregistration.k8s.io/v1/apiservices";
 
-/** Cache misses for the same kind and version reload discovery at most this often. */
+/** Cache misses for the same kind and version, or in the same unknown group, reload discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
 const RARE_MISS_RETRY_MS = 60_000;
 const TRACKED_MISSES_MAX = 1_000;
@@ -38,6 +38,7 @@ interface DiscoveryResult {
   readonly index: KindIndex;
   /** The served versions and kinds, sorted: `apps/v1`, `apps/v1/Deployment`. */
   readonly apiVersions: readonly string[];
+  readonly groups: ReadonlySet<string>;
   /** The discovery error of each group that failed. */
   readonly failures: ReadonlyMap<string, ClusterError>;
   /** Groups whose kinds are unknown: those in `failures`, and those whose aggregated API server is down. */
@@ -51,18 +52,21 @@ export interface AllKinds {
 }
 
 /**
- * Caches API discovery until `invalidate` is called, or a kind is not found in the cache. A load
- * normally costs two requests.
+ * Caches API discovery until `invalidate` is called, or a kind is not found in the cache. The first
+ * load normally costs two requests, and a reload one.
  */
 export class Discovery {
   readonly #client: ApiClient;
   #cachedResult: Promise<DiscoveryResult> | undefined;
   #reloadInProgress: Promise<DiscoveryResult> | undefined;
+  /** No CRD or APIService changes the core group, so most reloads keep it. */
+  #coreKinds: readonly DiscoveredKind[] | undefined;
   #serverVersion: string | undefined;
   #versionRequest: Promise<JsonObject> | undefined;
   /** The groups that may have changed since the last load began. */
   readonly #staleGroups = new Set<string>();
-  readonly #lastReloadAtMsByKind = new Map<string, number>();
+  /** When a miss last caused a reload. Each key starts with the group and a space. */
+  readonly #lastReloadAtMsByMiss = new Map<string, number>();
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -75,12 +79,18 @@ export class Discovery {
    * prove that the kind is missing.
    */
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
-    if (this.#staleGroups.has(query.group)) this.invalidate();
+    if (this.#staleGroups.has(query.group)) this.#dropResult();
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
     const cachedKind = findInIndex(discovered.index, query);
     if (cachedKind !== undefined) return cachedKind;
-    if (this.#claimReloadForMiss(query)) discovered = await this.#reloadShared();
+    if (this.#claimReloadForMiss(query, discovered)) {
+      if (query.group === "") this.#coreKinds = undefined;
+      discovered = await this.#reloadShared();
+    } else {
+      // Another kind of the group may have just started a reload.
+      discovered = await (this.#cachedResult ?? discovered);
+    }
     const kind = findInIndex(discovered.index, query);
     const failure = discovered.failures.get(query.group);
     if (kind === undefined && failure !== undefined) throw failure;
@@ -93,7 +103,7 @@ export class Discovery {
    * @throws {ClusterError} if discovery fails entirely.
    */
   async all(): Promise<AllKinds> {
-    if (this.#staleGroups.size > 0) this.invalidate();
+    if (this.#staleGroups.size > 0) this.#dropResult();
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
     if (discovered.unavailableGroups.length > 0) discovered = await this.#reloadShared();
@@ -108,9 +118,11 @@ export class Discovery {
       this.#versionRequest ??= this.#get("/version").finally(() => {
         this.#versionRequest = undefined;
       });
-      this.#serverVersion = textAt(await this.#versionRequest, "gitVersion") ?? "";
+      const version = textAt(await this.#versionRequest, "gitVersion") ?? "";
+      if (version !== (this.#serverVersion ?? version)) this.#coreKinds = undefined;
+      this.#serverVersion = version;
     }
-    if (this.#staleGroups.size > 0) this.invalidate();
+    if (this.#staleGroups.size > 0) this.#dropResult();
     const { apiVersions, unavailableGroups } = await (bypassesCache
       ? this.#reloadShared()
       : (this.#cachedResult ??= this.#load()));
@@ -121,22 +133,31 @@ export class Discovery {
   invalidate(group?: string): void {
     if (group !== undefined) {
       this.#staleGroups.add(group);
+      for (const key of this.#lastReloadAtMsByMiss.keys()) {
+        if (key.startsWith(`${group} `)) this.#lastReloadAtMsByMiss.delete(key);
+      }
       return;
     }
+    this.#coreKinds = undefined;
+    this.#lastReloadAtMsByMiss.clear();
+    this.#dropResult();
+  }
+
+  #dropResult(): void {
     this.#cachedResult = undefined;
     this.#reloadInProgress = undefined;
-    this.#lastReloadAtMsByKind.clear();
   }
 
   /** Returns whether a cache miss may reload discovery now, and if so records the time. */
-  #claimReloadForMiss(query: KindQuery): boolean {
-    const key = `${kindKey(query)} ${query.version ?? ""}`;
+  #claimReloadForMiss(query: KindQuery, { groups }: DiscoveryResult): boolean {
+    const { group, kind, version = "" } = query;
+    const key = groups.has(group) ? `${group} ${kind} ${version}` : `${group} `;
     const now = Date.now();
-    const lastReloadAtMs = this.#lastReloadAtMsByKind.get(key);
+    const lastReloadAtMs = this.#lastReloadAtMsByMiss.get(key);
     const retryMs = query.isRarelyServed === true ? RARE_MISS_RETRY_MS : MISS_RETRY_MS;
     if (lastReloadAtMs !== undefined && now - lastReloadAtMs < retryMs) return false;
-    if (this.#lastReloadAtMsByKind.size >= TRACKED_MISSES_MAX) this.#lastReloadAtMsByKind.clear();
-    this.#lastReloadAtMsByKind.set(key, now);
+    if (this.#lastReloadAtMsByMiss.size >= TRACKED_MISSES_MAX) this.#lastReloadAtMsByMiss.clear();
+    this.#lastReloadAtMsByMiss.set(key, now);
     return true;
   }
 
@@ -157,12 +178,18 @@ export class Discovery {
     const downGroups: string[] = [];
     try {
       const [core, groups] = await Promise.all([
-        this.#readCoreGroup(failures),
+        this.#coreKinds ?? this.#readCoreGroup(failures),
         this.#readGroups(failures, downGroups),
       ]);
       const index = indexKinds([...core, ...groups]);
       const unavailableGroups = [...new Set([...failures.keys(), ...downGroups])];
-      return { index, apiVersions: listApiVersions(index), failures, unavailableGroups };
+      return {
+        index,
+        apiVersions: listApiVersions(index),
+        groups: new Set([...core, ...groups].map(({ group }) => group)),
+        failures,
+        unavailableGroups,
+      };
     } catch (error) {
       // Failures are not cached, so the next call tries again.
       this.#cachedResult = undefined;
@@ -172,7 +199,10 @@ export class Discovery {
 
   async #readCoreGroup(failures: Map<string, ClusterError>): Promise<readonly DiscoveredKind[]> {
     const aggregated = parseAggregated(await this.#get("/api"));
-    return aggregated ?? this.#readGroupVersion({ group: "", version: "v1" }, failures);
+    const kinds =
+      aggregated ?? (await this.#readGroupVersion({ group: "", version: "v1" }, failures));
+    if (!failures.has("")) this.#coreKinds = kinds;
+    return kinds;
   }
 
   async #readGroups(

@@ -60,7 +60,7 @@ describeReal("ClusterPort on a real API server", () => {
       await cluster.findKind({ group: "apps", kind: "Deployment" });
       await cluster.findKind({ group: "nowhere.example", kind: "Nothing" });
       const requests = (await auditSince(mark, { user: user.name })).map((each) => each.uri);
-      expect(requests.toSorted()).toEqual(["/api", "/api", "/apis", "/apis"]);
+      expect(requests.toSorted()).toEqual(["/api", "/apis", "/apis"]);
     });
   });
 

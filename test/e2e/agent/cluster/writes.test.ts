@@ -14,6 +14,19 @@ import { admin, describeReal, freshNamespace } from "../../../support/cluster/re
 
 describeReal("ClusterPort on a real API server", () => {
   describe("writes", () => {
+    test("a create can ask for only the metadata", async () => {
+      const { cluster } = await connectTestCluster();
+      const namespace = await freshNamespace();
+      const ref = configMapRef(namespace, "settings");
+      const body = configMap(namespace, "settings", { a: "1" });
+      const created = await cluster.create({ ref, body, isMetadataOnly: true });
+      expect(created["data"]).toBeUndefined();
+      expect(await admin().get({ ...ref.id, apiVersion: "v1" })).toMatchObject({
+        metadata: { uid: uidOf(created) },
+        data: { a: "1" },
+      });
+    });
+
     test("an apply creates and then updates, leaving one Apply entry for Lockstep", async () => {
       const { cluster, user } = await connectTestCluster();
       const namespace = await freshNamespace();

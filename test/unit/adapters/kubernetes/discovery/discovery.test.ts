@@ -126,16 +126,16 @@ test("fifty missing kinds cause one reload, and repeating the lookups within a s
   const discovery = new Discovery(api.client);
   const kinds = Array.from({ length: 50 }, (_, n) => ({ group: "x.example", kind: `Kind${n}` }));
   await Promise.all(kinds.map(async (kind) => discovery.find(kind)));
-  // The first load and one reload, each of /api and /apis.
-  expect(api.requests).toHaveLength(4);
+  // The first load of /api and /apis, and one reload of /apis.
+  expect(api.requests).toHaveLength(3);
   await Promise.all(kinds.map(async (kind) => discovery.find(kind)));
-  expect(api.requests).toHaveLength(4);
+  expect(api.requests).toHaveLength(3);
   discovery.invalidate("y.example");
   await discovery.find({ group: "x.example", kind: "Kind1" });
-  expect(api.requests).toHaveLength(4);
+  expect(api.requests).toHaveLength(3);
   discovery.invalidate("x.example");
   await discovery.find({ group: "x.example", kind: "Kind1" });
-  expect(api.requests.length).toBeGreaterThan(4);
+  expect(api.requests.length).toBeGreaterThan(3);
 });
 
 test("without aggregated discovery, a lookup in a failing group throws, unless its APIService is marked unavailable", async () => {
@@ -152,4 +152,52 @@ test("without aggregated discovery, a lookup in a failing group throws, unless i
   const discovery = new Discovery(api.client);
   expect(await discovery.find(boat)).toBeUndefined();
   expect((await discovery.all()).unavailableGroups).toContain("down.example");
+});
+
+/** Discovery that has been loaded once. `takeRequests` returns the requests since its last call. */
+async function loadDiscovery() {
+  const server = { gitVersion: "v1.34.0", items: [] as object[] };
+  const api = await startScriptedApi(({ url }, response) => {
+    const items = url === "/apis" ? server.items : [];
+    sendJson(response, { body: { ...server, kind: "APIGroupDiscoveryList", items } });
+  });
+  const discovery = new Discovery(api.client);
+  await discovery.capabilities(false);
+  return { server, discovery, takeRequests: () => api.requests.splice(0).toSorted() };
+}
+
+test("the core group is read again only for a new server version, or for a miss in it", async () => {
+  const { server, discovery, takeRequests } = await loadDiscovery();
+  takeRequests();
+  discovery.invalidate("x.example");
+  await discovery.capabilities(true);
+  expect(takeRequests()).toEqual(["GET /apis", "GET /version"]);
+  server.gitVersion = "v1.35.0";
+  await discovery.capabilities(true);
+  expect(takeRequests()).toEqual(["GET /api", "GET /apis", "GET /version"]);
+  await discovery.find({ group: "", kind: "Pod" });
+  expect(takeRequests()).toEqual(["GET /api", "GET /apis"]);
+});
+
+test("the kinds of an unknown group share one reload, which a change of another group does not repeat", async () => {
+  const { discovery, takeRequests } = await loadDiscovery();
+  takeRequests();
+  for (const kind of ["Boat", "Ship"]) await discovery.find({ group: "x.example", kind });
+  expect(takeRequests()).toEqual(["GET /apis"]);
+  discovery.invalidate("y.example");
+  await discovery.all();
+  takeRequests();
+  await discovery.find({ group: "x.example", kind: "Boat" });
+  expect(takeRequests()).toEqual([]);
+});
+
+test("concurrent lookups find all kinds of a new group", async () => {
+  const { server, discovery } = await loadDiscovery();
+  const kinds = ["Boat", "Ship"];
+  const resources = kinds.map((kind) => ({ resource: kind, responseKind: { kind } }));
+  server.items = [group("x.example", { resources })];
+  const found = await Promise.all(
+    kinds.map(async (kind) => discovery.find({ group: "x.example", kind })),
+  );
+  expect(found.map((each) => each?.kind)).toEqual(kinds);
 });
