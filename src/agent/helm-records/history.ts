@@ -61,7 +61,12 @@ export async function createRecord(
   };
   const metadata = { name: recordNameOf(name, version), namespace, labels };
   const body = { apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1", metadata, data };
-  await cluster.create({ ref: { id: idOf(body), apiVersion: "v1" }, body, mayWrite });
+  await cluster.create({
+    ref: { id: idOf(body), apiVersion: "v1" },
+    body,
+    mayWrite,
+    isMetadataOnly: true,
+  });
 }
 
 async function setStatus(

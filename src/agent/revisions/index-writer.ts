@@ -203,7 +203,7 @@ export class IndexWriter {
     const { name, namespace } = ref.id;
     const metadata = { name, namespace, ...otherMetadata };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: REVISIONS_TYPE, data };
-    return storeAccessOf(this.#setup).create({ ref, body });
+    return storeAccessOf(this.#setup).create({ ref, body, isMetadataOnly: PART_KEY in data });
   }
 }
 
