@@ -1,0 +1,58 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
+import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
+import { largeCrd } from "../../../support/manifests/large-crd.ts";
+import { openTestStack } from "../../../support/stack/test-stack.ts";
+
+const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
+
+/** Counts the calls of `JSON.parse` and `JSON.stringify` on this thread whose JSON is large and has the text. */
+async function countJsonCalls(text: string, work: () => Promise<unknown>): Promise<JsonObject> {
+  const [parse, stringify] = [vi.spyOn(JSON, "parse"), vi.spyOn(JSON, "stringify")];
+  function count(texts: readonly unknown[]): number {
+    return texts.filter((each) => String(each).length > 16_384 && String(each).includes(text))
+      .length;
+  }
+  try {
+    await work();
+    return {
+      parses: count(parse.mock.calls.map(([each]) => each)),
+      serializations: count(stringify.mock.results.map(({ value }) => value)),
+    };
+  } finally {
+    parse.mockRestore();
+    stringify.mockRestore();
+  }
+}
+
+describeReal("a large CRD", () => {
+  test("the cost of a commit to its schema", async () => {
+    const stack = await openTestStack();
+    const group = `${stack.name}.test.lockstep.dev`;
+    onTestFinished(async () => void (await admin().delete({ ...CRD, name: `boats.${group}` })));
+    await stack.commit(manifestFiles(largeCrd(group, "first description")));
+    await stack.sync();
+    await stack.commit(manifestFiles(largeCrd(group, "second description")));
+    const mark = await auditMark();
+
+    const jsonCalls = await countJsonCalls("second description", async () => {
+      expect((await stack.sync()).inSync).toBe(true);
+    });
+
+    const entries = await auditSince(mark, { user: stack.user.name, includesRevisions: true });
+    const crdRequests = entries.filter(({ resource }) => resource === "customresourcedefinitions");
+    expect(crdRequests.map(({ verb, isDryRun }) => (isDryRun ? "dry run" : verb))).toEqual([
+      "dry run",
+      "patch",
+    ]);
+    // The response and its echo each outdate discovery. One reload may come between them.
+    expect(entries.filter(({ uri }) => /^\/apis?$/.test(uri)).length).toBeLessThanOrEqual(2);
+    // The revision, and the state before and after the write.
+    const stored = entries.filter(({ resource }) => ["configmaps", "secrets"].includes(resource));
+    expect(stored).toHaveLength(3);
+    // One serialization is for the roles that the test installs.
+    expect(jsonCalls).toEqual({ parses: 1, serializations: 14 });
+  });
+});
