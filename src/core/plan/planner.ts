@@ -42,7 +42,8 @@ export class Planner {
    *
    * @param snapshot Between calls, the caller may add, replace or remove entries of its maps and
    * sets. It must not mutate the values in them, `rules` or `desired`.
-   * @param changed The objects whose snapshot entries changed since the previous call.
+   * @param changed The objects whose snapshot entries changed since the previous call. A new or expired dry run
+   * need not be reported.
    */
   *planInSteps(snapshot: Snapshot, changed: ReadonlySet<ObjectKey> | "all"): Generator<void, Plan> {
     let state = this.#state;

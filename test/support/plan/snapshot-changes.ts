@@ -29,7 +29,7 @@ function perObjectMaps(snapshot: Snapshot): readonly ReadonlyMap<string, unknown
     stackChecks,
     dependents,
   } = snapshot;
-  const { history, dryRuns, dryRunCreates, versions, earlierManifests, sources } = snapshot;
+  const { history, dryRunCreates, versions, earlierManifests, sources } = snapshot;
   const observedParts = [
     observations,
     rollouts,
@@ -43,7 +43,6 @@ function perObjectMaps(snapshot: Snapshot): readonly ReadonlyMap<string, unknown
     freshlyRead,
     stackChecks,
     dependents,
-    dryRuns,
     dryRunCreates,
     versions,
     earlierManifests,

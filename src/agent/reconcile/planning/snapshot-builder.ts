@@ -66,7 +66,8 @@ export class SnapshotBuilder {
   };
   readonly history = new ObjectHistoryStore(this.#markChanged);
   readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
-  readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
+  /** The planner finds their changes itself. */
+  readonly #dryRuns = new QueryResults<DryRunResult>(() => undefined);
   readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);
   readonly #readsAtVersion = new QueryResults<Observation>(this.#markChanged);
   readonly #warnings = new QueryResults<WarningEvent | null>(this.#markChanged);

@@ -136,7 +136,11 @@ export class DecisionTable {
       this.#context.regroupPlan(entry, previousPlan);
     }
     const readers = this.#readers.of(key);
-    if (readers.size > 0 && (hasChanged || !isSameState(stateWithRestarts, item))) {
+    const isSameForReaders =
+      readers.size === 0 ||
+      ((!hasChanged || differsOnlyInPreflight(previousPlan, plan)) &&
+        isSameState(stateWithRestarts, item));
+    if (!isSameForReaders) {
       for (const reader of readers) if (reader.rank > rank) this.#queue[reader.rank] = 1;
     }
     return hasChanged;
@@ -200,6 +204,19 @@ function decideEntry(
 
 function isSamePlan(a: ObjectPlan | undefined, b: ObjectPlan): boolean {
   return a?.phase === b.phase && isSameHistory(a.nextHistory, b.nextHistory) && dequal(a, b);
+}
+
+/**
+ * A passed dry run usually confirms the provisional plan, and only adds its outcome to the history. No other
+ * object reads that.
+ */
+function differsOnlyInPreflight(previous: ObjectPlan | undefined, plan: ObjectPlan): boolean {
+  if (previous === undefined) return false;
+  const { preflight } = previous.nextHistory;
+  return (
+    preflight !== plan.nextHistory.preflight &&
+    isSamePlan(previous, { ...plan, nextHistory: { ...plan.nextHistory, preflight } })
+  );
 }
 
 function findExpiry(

@@ -3,7 +3,7 @@ import { haveSameItems } from "../../model/base/memoize.ts";
 
 /**
  * Something that a computation can read, such as an object key (for all data about that object),
- * the name of a snapshot field, or a function passed to `PlanContext.computeOncePerPlan`.
+ * the key of a dry run, the name of a snapshot field, or a function passed to `PlanContext.computeOncePerPlan`.
  */
 export type Input = string | object;
 
@@ -70,15 +70,23 @@ export class TrackedMap<Key extends string, Value> implements ReadonlyMap<Key, V
   readonly #log: ReadLog;
   readonly #find: (key: Key) => Value | undefined;
   readonly #listKeys: () => Iterable<Key>;
+  readonly #inputOf: (key: Key) => Input | undefined;
 
-  constructor(log: ReadLog, find: (key: Key) => Value | undefined, listKeys: () => Iterable<Key>) {
+  /** @param inputOf What a lookup is logged as. By default, the object that the key is about. */
+  constructor(
+    log: ReadLog,
+    find: (key: Key) => Value | undefined,
+    listKeys: () => Iterable<Key>,
+    inputOf: (key: Key) => Input | undefined = subjectOf,
+  ) {
+    this.#inputOf = inputOf;
     this.#log = log;
     this.#find = find;
     this.#listKeys = listKeys;
   }
 
   get(key: Key): Value | undefined {
-    this.#log.recordRead(subjectOf(key) ?? UNTRACKED);
+    this.#log.recordRead(this.#inputOf(key) ?? UNTRACKED);
     return this.#find(key);
   }
 

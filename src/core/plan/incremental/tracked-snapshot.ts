@@ -20,6 +20,8 @@ export class TrackedSnapshot {
   readonly #copies = new Map<keyof Snapshot, unknown>();
   /** Copies of the lists of other stacks, taken when each was first read. */
   readonly #otherStackCopies = new Map<keyof OtherStackLists, unknown>();
+  /** The dry runs of the previous plan. Each is an input of its own, because few decisions read it. */
+  #dryRuns: Snapshot["dryRuns"] = new Map();
 
   /**
    * @param findRetainedManifest Finds a manifest that the planner kept in memory from a previously
@@ -64,7 +66,8 @@ export class TrackedSnapshot {
 
   /**
    * Switches to a new snapshot.
-   * @returns The fields, other than those tracked by object key, that changed since they were read.
+   * @returns The dry runs that changed, and the fields that changed since they were read, other than those
+   * tracked by object key.
    */
   update(snapshot: Snapshot): readonly Input[] {
     this.#snapshot = snapshot;
@@ -77,7 +80,17 @@ export class TrackedSnapshot {
       dequal(copy, withoutLiveState(snapshot.otherStacks[list]())) ? [] : [list],
     );
     for (const list of changedLists) this.#otherStackCopies.delete(list);
-    return [...changed, ...changedLists.map((list) => `otherStacks.${list}`)];
+    const lists = changedLists.map((list) => `otherStacks.${list}`);
+    return [...changed, ...lists, ...this.#updateDryRuns(snapshot)];
+  }
+
+  #updateDryRuns({ dryRuns }: Snapshot): readonly Input[] {
+    const previous = this.#dryRuns;
+    const changed = [...previous.keys(), ...dryRuns.keys()].filter(
+      (key) => previous.get(key) !== dryRuns.get(key),
+    );
+    if (changed.length > 0) this.#dryRuns = new Map(dryRuns);
+    return changed;
   }
 
   #keyedFields(findRetainedManifest: (key: string) => Manifest | undefined): Partial<Snapshot> {
@@ -87,7 +100,12 @@ export class TrackedSnapshot {
       edits: this.#trackedMap((snapshot) => snapshot.edits),
       stackChecks: this.#trackedMap((snapshot) => snapshot.stackChecks),
       dependents: this.#trackedMap((snapshot) => snapshot.dependents),
-      dryRuns: this.#trackedMap((snapshot) => snapshot.dryRuns),
+      dryRuns: new TrackedMap(
+        this.#log,
+        (key) => this.#snapshot.dryRuns.get(key),
+        () => this.#snapshot.dryRuns.keys(),
+        (key) => key,
+      ),
       dryRunCreates: this.#trackedMap((snapshot) => snapshot.dryRunCreates),
       versions: this.#trackedMap((snapshot) => snapshot.versions),
       history: this.#trackedMap((snapshot) => snapshot.history),

@@ -143,3 +143,12 @@ test("a held object with a timer is replanned when the timer ends, and not befor
   const expired = planWith(planner, { ...snapshot, nowMs: endsAtMs }, new Set());
   expect(expired.objects[0]?.skip).toBeUndefined();
 });
+
+test("a passed dry run of a Namespace replans only the Namespace, and not the objects in it", () => {
+  const ids = ["Namespace/shop", "ConfigMap/shop/a", "ConfigMap/shop/b"];
+  const { snapshot } = planWithQueryResults(snapshotOf({ git: ids.map((id) => manifest(id)) }));
+  const planner = new Planner();
+  expect(planWith(planner, { ...snapshot, dryRuns: new Map() }, "all").queries).toHaveLength(1);
+  // The planner yields once for each state that it builds, and once for each decision.
+  expect([...planner.planInSteps(snapshot, new Set())]).toHaveLength(1);
+});
