@@ -48,3 +48,16 @@ export async function preflightFirstCreates(
   );
   addResults(queryResults, slowKeys);
 }
+
+/** Reads the objects that no watch shows. A plan without them would only ask for these reads. */
+export async function readUnobserved(
+  { desired, observations }: Snapshot,
+  { queries, addResults }: Deps,
+): Promise<void> {
+  const reads = desired.manifests
+    .filter(({ id, hook }) => hook === undefined && !observations.has(objectKey(id)))
+    .map(({ id, apiVersion }) => ({ type: "object", ref: { id, apiVersion } }) as const);
+  if (reads.length === 0) return;
+  const { queryResults, slowKeys } = await queries.run(reads);
+  addResults(queryResults, slowKeys);
+}

@@ -45,7 +45,7 @@ import type { StackHolds } from "../../target/holds/list.ts";
 import type { ActiveRevision, SourceTracker } from "../../target/tracker.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
-import { preflightFirstCreates } from "./first-creates.ts";
+import { preflightFirstCreates, readUnobserved } from "./first-creates.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
@@ -214,7 +214,7 @@ export class PlannerState {
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     this.#deps.announcer.beginPass();
     const first = { ...initialSnapshot, announcements: undefined };
-    if (!this.#hasPlanned) await this.#preflightFirstCreates(index, first);
+    if (!this.#hasPlanned) await this.#prepareFirstPlan(index, first);
     let { plan, snapshot } = await this.#planAndAnnounce(first, options);
     try {
       this.#isQuerying = true;
@@ -260,17 +260,21 @@ export class PlannerState {
     return { plan, snapshot, index };
   }
 
-  async #preflightFirstCreates({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
+  async #prepareFirstPlan({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
     this.#hasPlanned = true;
     this.#isQuerying = true;
-    await preflightFirstCreates(refs, snapshot, {
+    const deps: Parameters<typeof preflightFirstCreates>[2] = {
       queries: this.#queries,
       addResults: (results, slowKeys) => this.#addResults(results, slowKeys),
       planAsAbsent: async (keys) =>
         this.#builder.whileAbsent(keys, async () => this.#planOnce(snapshot)),
-    }).finally(() => {
+    };
+    try {
+      await preflightFirstCreates(refs, snapshot, deps);
+      await readUnobserved(snapshot, deps);
+    } finally {
       this.#isQuerying = false;
-    });
+    }
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */

@@ -25,3 +25,22 @@ test("other work runs during the plan of a large stack", async () => {
   expect(status.objects).toHaveLength(250);
   expect(order.slice(0, 2)).toEqual(["other work", "planned"]);
 });
+
+test("a new stack reads its objects before its first plan, which then asks only for dry runs", async () => {
+  const fake = openFakeStack();
+  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const rounds: string[][] = [];
+  class RecordingPlanner extends Planner {
+    override *planInSteps(snapshot, changed) {
+      const plan = yield* super.planInSteps(snapshot, changed);
+      rounds.push(plan.queries.map(({ type }) => type));
+      return plan;
+    }
+  }
+  const stack = new Reconciler(fake.reconciler.setup, new StackRegistry(), {
+    planner: new RecordingPlanner(),
+  });
+  await stack.source.fetch();
+  await stack.pass({ isPreview: true });
+  expect(rounds).toEqual([["dry-run"], []]);
+});
