@@ -14,6 +14,7 @@ import {
 import type { ClusterPort, WriteGuard } from "../../ports/cluster-port.ts";
 import { readOrElse } from "../runtime/reads.ts";
 import type { StackSetup } from "../runtime/setup.ts";
+import { stateReadersOf } from "./state-reader.ts";
 
 /**
  * Keeps a copy of a stack's suspension and rollback, for an agent that starts without the state ConfigMap. While
@@ -109,8 +110,11 @@ export async function deleteControls(
 
 /** An account that may not read the Lease has not written it either. */
 async function readLease(cluster: ClusterPort, stateId: ObjectId): Promise<JsonObject | undefined> {
-  const lease = await readOrElse(cluster, controlsRef(stateId), { denied: () => undefined });
-  return lease?.kind === "present" ? lease.object : undefined;
+  const ref = controlsRef(stateId);
+  return stateReadersOf(cluster).leases.read(ref.id, async () => {
+    const lease = await readOrElse(cluster, ref, { denied: () => undefined });
+    return lease?.kind === "present" ? lease.object : undefined;
+  });
 }
 
 async function write(

@@ -86,7 +86,7 @@ async function readSecrets(cluster: ClusterPort, ids: readonly ObjectId[]): Retu
   return observations.flatMap((each) => (each.kind === "present" ? [each.object] : []));
 }
 
-type StateReaders = Readonly<Record<"configMaps" | "secrets", StateReader>>;
+type StateReaders = Readonly<Record<"configMaps" | "leases" | "secrets", StateReader>>;
 
 const readersByCluster = new WeakMap<ClusterPort, StateReaders>();
 
@@ -95,6 +95,9 @@ export function stateReadersOf(cluster: ClusterPort): StateReaders {
   const readers = readersByCluster.get(cluster) ?? {
     configMaps: new StateReader(async (namespace) =>
       cluster.list(selectAll("v1", "ConfigMap", namespace)),
+    ),
+    leases: new StateReader(async (namespace) =>
+      cluster.list(selectAll("coordination.k8s.io/v1", "Lease", namespace)),
     ),
     secrets: new StateReader(async (_, ids) => readSecrets(cluster, ids)),
   };
