@@ -474,7 +474,7 @@ export class Reconciler {
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap, which may show that a rollback has begun or ended.
       const isComplete =
-        !(holds.has("switch") && planning.history.forgetReleased(planned.snapshot)) &&
+        !(holds.isLeftToTool && planning.history.forgetReleased(planned.snapshot)) &&
         !hasRollbackChanged(source.target) &&
         (await source.confirmRelease(planned.snapshot)) &&
         !(await planning.family.readEarlierConfirmations(planned.plan));

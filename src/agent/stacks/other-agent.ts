@@ -25,7 +25,7 @@ interface Shared {
 
 interface Deps {
   readonly setup: StackSetup;
-  readonly holds: Pick<StackHolds, "has">;
+  readonly holds: Pick<StackHolds, "isLeftToTool">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly registry: Shared;
 }
@@ -44,7 +44,7 @@ export class OtherAgent {
   readonly #setup: StackSetup;
   readonly #queue: Pick<WorkQueue, "requestPass">;
   readonly #shared: Shared;
-  readonly #holds: Pick<StackHolds, "has">;
+  readonly #holds: Pick<StackHolds, "isLeftToTool">;
   readonly #leftBehind: LeftBehindObjects;
   #subscriptions:
     | readonly { readonly activity: AgentActivity; readonly stop: () => void }[]
@@ -137,7 +137,7 @@ export class OtherAgent {
 
   #computeStatus(): OtherAgentStatus | undefined {
     const seen = this.#findRunningTool();
-    if (!this.#holds.has("switch")) return seen;
+    if (!this.#holds.isLeftToTool) return seen;
     return { ...(seen ?? LEFT_TO_TOOL), modeAfterSwitch: this.#setup.config.mode };
   }
 

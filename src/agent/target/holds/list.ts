@@ -8,7 +8,7 @@ import type { HoldContext } from "./context.ts";
 import { DeclarationsHold } from "./declarations.ts";
 import { ProjectHold } from "./project.ts";
 import { RollbackHold } from "./rollback.ts";
-import { findSuspension, STORED_HOLDS } from "./stored.ts";
+import { findSuspension, findSwitchHold, STORED_HOLDS } from "./stored.ts";
 import { UpgradeHold } from "./upgrade.ts";
 import { WindowHold } from "./window.ts";
 /** A stack's list of holds. Async methods throw `ClusterError`. */
@@ -51,6 +51,11 @@ export class StackHolds {
 
   get suspension(): Suspension | undefined {
     return findSuspension(this.#context)?.suspension;
+  }
+
+  /** Whether `lockstep switch` has left the stack to another tool. */
+  get isLeftToTool(): boolean {
+    return findSwitchHold(this.#context) !== undefined;
   }
 
   /** Whether a rollout cannot go on, and so is not judged. One that was approved is judged while the next one waits. */

@@ -47,7 +47,7 @@ function findStateHold({ state }: HoldContext): StackHold | undefined {
 }
 
 /** `lockstep switch` keeps its record in the state of the top-level stack. */
-function findSwitchHold({ setup: { config }, state }: HoldContext): StackHold | undefined {
+export function findSwitchHold({ setup: { config }, state }: HoldContext): StackHold | undefined {
   const { switched } = state.contentOf(rootNameOf(config)) ?? {};
   return switched && isLeftToTool(switched, config) ? { cause: "switch" } : undefined;
 }
