@@ -178,6 +178,15 @@ export class ClusterCache {
     return changeCount > Number(isKnown === true && this.#queue.has(key));
   }
 
+  /** Runs a write of the state whose watch event needs no pass. @param write Returns whether it was sent. */
+  async writeStateWithoutPass(write: () => Promise<boolean>): Promise<void> {
+    const before = this.#state.current?.live ?? {};
+    await this.#agentWatches.withoutEcho(
+      before,
+      async () => (await write()) && isNewer(this.#state.current?.live ?? before, before),
+    );
+  }
+
   /** Members that are not in Git. */
   get orphans(): ReadonlySet<ObjectKey> {
     return this.#orphans;

@@ -46,7 +46,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly state: StateStore;
   readonly holds: StackHolds;
   readonly source: Pick<SourceTracker, "changes" | "verifiedRepository">;
-  readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
+  readonly cache: Pick<ClusterCache, "remainingMembers" | "watches" | "writeStateWithoutPass">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
@@ -121,13 +121,19 @@ export class Recorder {
 
   /** Writes pending changes to the state ConfigMap at once, regardless of the rate limit. */
   async flush(): Promise<void> {
+    await this.#writePending();
+  }
+
+  /** @returns whether there was something to write. */
+  async #writePending(): Promise<boolean> {
     const { planning, state } = this.#deps;
-    if (state.current === undefined) return;
+    if (state.current === undefined) return false;
     const storedFights = planning.history.fightsToStore;
-    await state.write((newest) =>
+    const isWritten = await state.write((newest) =>
       this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) }),
     );
     this.#isStatusDeferred = false;
+    return isWritten;
   }
 
   stop(): void {
@@ -136,10 +142,10 @@ export class Recorder {
 
   /** The last pass's status needs no new plan, unless something has changed since. A pass reports errors. */
   #storeDeferred(): void {
-    const { queue, setup, state } = this.#deps;
+    const { cache, queue, setup, state } = this.#deps;
     if (!queue.isIdle || state.current === undefined) return queue.requestPass();
     const write = async (): Promise<void> => {
-      await this.flush();
+      await cache.writeStateWithoutPass(async () => this.#writePending());
       this.#writtenAtMs = setup.ports.clock.now();
     };
     this.deferredWrite = write().catch(() => queue.requestPass());
