@@ -140,12 +140,16 @@ export class Recorder {
     this.#timer.stop();
   }
 
-  /** The last pass's status needs no new plan, unless something has changed since. A pass reports errors. */
-  #storeDeferred(): void {
+  /**
+   * The last pass's status needs no new plan, unless something has changed since. A pass reports errors.
+   * @param hasSentSteps The write's event then starts a pass, because only the next plan shows a refused step's phase.
+   */
+  #storeDeferred(hasSentSteps: boolean): void {
     const { cache, queue, setup, state } = this.#deps;
     if (!queue.isIdle || state.current === undefined) return queue.requestPass();
     const write = async (): Promise<void> => {
-      await cache.writeStateWithoutPass(async () => this.#writePending());
+      if (hasSentSteps) await this.flush();
+      else await cache.writeStateWithoutPass(async () => this.#writePending());
       this.#writtenAtMs = setup.ports.clock.now();
     };
     this.deferredWrite = write().catch(() => queue.requestPass());
@@ -183,7 +187,8 @@ export class Recorder {
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
       this.#isStatusDeferred = !isStored;
-      if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred());
+      const hasSentSteps = (pass?.results.size ?? 0) > 0;
+      if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred(hasSentSteps));
       return;
     }
     await this.#write((newest) =>

@@ -61,8 +61,8 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
       : findRemovedOrOverwritten(analysis, desired, shape);
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
-    drifts: keepManaged(analysis, changes)
-      .filter((change) => !isOnlyNormalized(analysis, change) && !isOnlyRepeated(analysis, change))
+    drifts: withoutRepeatedLists(analysis, keepManaged(analysis, changes))
+      .filter((change) => !isOnlyNormalized(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => asFoundDrift(describeChange(analysis, change), change.path)),
     allowed: keepManaged(analysis, rawChanges).flatMap((change) => {
@@ -85,9 +85,14 @@ function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Ch
   return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
 }
 
-/** Whether a live list differs from the applied one only by repeated items, which is not a manual edit. */
-function isOnlyRepeated({ git = {}, input }: DriftAnalysis, { path }: Change): boolean {
-  return findEquivalentLists(git, input.live).some((each) => each.path === formatPath(path));
+/** A live list that differs from the applied one only by repeated items is not a manual edit. */
+function withoutRepeatedLists(
+  { git = {}, input }: DriftAnalysis,
+  changes: readonly Change[],
+): readonly Change[] {
+  if (changes.length === 0) return changes;
+  const repeated = new Set(findEquivalentLists(git, input.live).map(({ path }) => path));
+  return changes.filter(({ path }) => !repeated.has(formatPath(path)));
 }
 
 function keepManaged(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {

@@ -146,7 +146,8 @@ test("a held object with a timer is replanned when the timer ends, and not befor
 
 test("a passed dry run of a Namespace replans only the Namespace, and not the objects in it", () => {
   const ids = ["Namespace/shop", "ConfigMap/shop/a", "ConfigMap/shop/b"];
-  const { snapshot } = planWithQueryResults(snapshotOf({ git: ids.map((id) => manifest(id)) }));
+  const git = ids.map((id) => manifest(id));
+  const { snapshot } = planWithQueryResults(snapshotOf({ git, rules: { isPreflighted: true } }));
   const planner = new Planner();
   expect(planWith(planner, { ...snapshot, dryRuns: new Map() }, "all").queries).toHaveLength(1);
   // The planner yields once for each state that it builds, and once for each decision.
