@@ -160,7 +160,7 @@ export class Watches {
 
   #onObjectChange(selection: ObjectSelection, key: ObjectKey, previous?: JsonObject): void {
     const object = this.stateOf(selection)?.objects.get(key);
-    if (object && previous && this.#takeEcho(previous)) return;
+    if (object && this.#takeEcho(previous)) return;
     if (object !== undefined) this.#onObject?.(object);
     if (object?.["kind"] === "Pod" && hasEndedByItself(object)) this.#keepEndedPod(object);
     const isStatusOnly = object && previous && isStatusWrite(previous, object);
@@ -171,9 +171,9 @@ export class Watches {
     this.#queue.add(key, isEdited ? "edit" : "object");
   }
 
-  #takeEcho(previous: JsonObject): boolean {
+  #takeEcho(previous: JsonObject | undefined): boolean {
     const before = this.#beforeEcho;
-    if (before === undefined || uidOf(before) !== uidOf(previous)) return false;
+    if (!before || !previous || uidOf(before) !== uidOf(previous)) return false;
     this.#beforeEcho = undefined;
     return resourceVersionOf(before) === resourceVersionOf(previous);
   }

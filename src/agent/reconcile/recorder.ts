@@ -18,6 +18,7 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackEditLog } from "../edits/stack-edit-log.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
+import { isNewer } from "../runtime/selections.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -46,7 +47,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly state: StateStore;
   readonly holds: StackHolds;
   readonly source: Pick<SourceTracker, "changes" | "verifiedRepository">;
-  readonly cache: Pick<ClusterCache, "remainingMembers" | "watches" | "writeStateWithoutPass">;
+  readonly cache: Pick<ClusterCache, "agentWatches" | "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
@@ -145,14 +146,22 @@ export class Recorder {
    * @param hasSentSteps The write's event then starts a pass, because only the next plan shows a refused step's phase.
    */
   #storeDeferred(hasSentSteps: boolean): void {
-    const { cache, queue, setup, state } = this.#deps;
+    const { queue, setup, state } = this.#deps;
     if (!queue.isIdle || state.current === undefined) return queue.requestPass();
     const write = async (): Promise<void> => {
-      if (hasSentSteps) await this.flush();
-      else await cache.writeStateWithoutPass(async () => this.#writePending());
+      await (hasSentSteps ? this.flush() : this.#flushWithoutPass());
       this.#writtenAtMs = setup.ports.clock.now();
     };
     this.deferredWrite = write().catch(() => queue.requestPass());
+  }
+
+  async #flushWithoutPass(): Promise<void> {
+    const { cache, state } = this.#deps;
+    const before = state.current?.live ?? {};
+    await cache.agentWatches.withoutEcho(
+      before,
+      async () => (await this.#writePending()) && isNewer(state.current?.live ?? before, before),
+    );
   }
 
   async #store(pass: AppliedPass | undefined): Promise<void> {
@@ -187,7 +196,7 @@ export class Recorder {
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
       this.#isStatusDeferred = !isStored;
-      const hasSentSteps = (pass?.results.size ?? 0) > 0;
+      const hasSentSteps = Boolean(pass?.results.size);
       if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred(hasSentSteps));
       return;
     }

@@ -21,12 +21,21 @@ interface Deps {
   readonly planAsAbsent: (keys: readonly ObjectKey[]) => Promise<Plan>;
 }
 
+/** Adds the query results that a stack's first plan would only ask for. @param refs The objects in Git. */
+export async function prepareFirstPlan(
+  refs: ReadonlyMap<ObjectKey, ObjectRef>,
+  snapshot: Snapshot,
+  deps: Deps,
+): Promise<void> {
+  await preflightFirstCreates(refs, snapshot, deps);
+  await readUnobserved(snapshot, deps);
+}
+
 /**
  * Adds the dry runs that would create an object, each with that object's absence. The planner asks for all
- * other reads and dry runs as usual.
- * @param refs The objects in Git.
+ * other dry runs as usual.
  */
-export async function preflightFirstCreates(
+async function preflightFirstCreates(
   refs: ReadonlyMap<ObjectKey, ObjectRef>,
   { members, observations, rules }: Snapshot,
   { queries, addResults, planAsAbsent }: Deps,
@@ -50,7 +59,7 @@ export async function preflightFirstCreates(
 }
 
 /** Reads the objects that no watch shows. A plan without them would only ask for these reads. */
-export async function readUnobserved(
+async function readUnobserved(
   { desired, observations }: Snapshot,
   { queries, addResults }: Deps,
 ): Promise<void> {

@@ -45,7 +45,7 @@ import type { StackHolds } from "../../target/holds/list.ts";
 import type { ActiveRevision, SourceTracker } from "../../target/tracker.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
-import { preflightFirstCreates, readUnobserved } from "./first-creates.ts";
+import { prepareFirstPlan } from "./first-creates.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
@@ -263,18 +263,14 @@ export class PlannerState {
   async #prepareFirstPlan({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
     this.#hasPlanned = true;
     this.#isQuerying = true;
-    const deps: Parameters<typeof preflightFirstCreates>[2] = {
+    await prepareFirstPlan(refs, snapshot, {
       queries: this.#queries,
       addResults: (results, slowKeys) => this.#addResults(results, slowKeys),
       planAsAbsent: async (keys) =>
         this.#builder.whileAbsent(keys, async () => this.#planOnce(snapshot)),
-    };
-    try {
-      await preflightFirstCreates(refs, snapshot, deps);
-      await readUnobserved(snapshot, deps);
-    } finally {
+    }).finally(() => {
       this.#isQuerying = false;
-    }
+    });
   }
 
   /** Updates the history, receipts and watches from a complete plan and its steps' outcomes. */
