@@ -21,12 +21,21 @@ interface Deps {
   readonly planAsAbsent: (keys: readonly ObjectKey[]) => Promise<Plan>;
 }
 
+/** Adds the query results that a stack's first plan would only ask for. @param refs The objects in Git. */
+export async function prepareFirstPlan(
+  refs: ReadonlyMap<ObjectKey, ObjectRef>,
+  snapshot: Snapshot,
+  deps: Deps,
+): Promise<void> {
+  await preflightFirstCreates(refs, snapshot, deps);
+  await readUnobserved(snapshot, deps);
+}
+
 /**
  * Adds the dry runs that would create an object, each with that object's absence. The planner asks for all
- * other reads and dry runs as usual.
- * @param refs The objects in Git.
+ * other dry runs as usual.
  */
-export async function preflightFirstCreates(
+async function preflightFirstCreates(
   refs: ReadonlyMap<ObjectKey, ObjectRef>,
   { members, observations, rules }: Snapshot,
   { queries, addResults, planAsAbsent }: Deps,
@@ -46,5 +55,18 @@ export async function preflightFirstCreates(
   const { queryResults, slowKeys } = await queries.dryRunIfAbsent(
     ofType(plan.queries, "dry-run").filter(({ ref }) => unreadKeys.has(objectKey(ref.id))),
   );
+  addResults(queryResults, slowKeys);
+}
+
+/** Reads the objects that no watch shows. A plan without them would only ask for these reads. */
+async function readUnobserved(
+  { desired, observations }: Snapshot,
+  { queries, addResults }: Deps,
+): Promise<void> {
+  const reads = desired.manifests
+    .filter(({ id, hook }) => hook === undefined && !observations.has(objectKey(id)))
+    .map(({ id, apiVersion }) => ({ type: "object", ref: { id, apiVersion } }) as const);
+  if (reads.length === 0) return;
+  const { queryResults, slowKeys } = await queries.run(reads);
   addResults(queryResults, slowKeys);
 }

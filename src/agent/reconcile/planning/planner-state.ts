@@ -45,7 +45,7 @@ import type { StackHolds } from "../../target/holds/list.ts";
 import type { ActiveRevision, SourceTracker } from "../../target/tracker.ts";
 import type { QueryResult } from "./cluster-queries.ts";
 import { ExternalTargets } from "./external-targets.ts";
-import { preflightFirstCreates } from "./first-creates.ts";
+import { prepareFirstPlan } from "./first-creates.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { ObjectHistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
@@ -214,7 +214,7 @@ export class PlannerState {
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     this.#deps.announcer.beginPass();
     const first = { ...initialSnapshot, announcements: undefined };
-    if (!this.#hasPlanned) await this.#preflightFirstCreates(index, first);
+    if (!this.#hasPlanned) await this.#prepareFirstPlan(index, first);
     let { plan, snapshot } = await this.#planAndAnnounce(first, options);
     try {
       this.#isQuerying = true;
@@ -260,10 +260,10 @@ export class PlannerState {
     return { plan, snapshot, index };
   }
 
-  async #preflightFirstCreates({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
+  async #prepareFirstPlan({ refs }: RevisionIndex, snapshot: Snapshot): Promise<void> {
     this.#hasPlanned = true;
     this.#isQuerying = true;
-    await preflightFirstCreates(refs, snapshot, {
+    await prepareFirstPlan(refs, snapshot, {
       queries: this.#queries,
       addResults: (results, slowKeys) => this.#addResults(results, slowKeys),
       planAsAbsent: async (keys) =>
