@@ -1,6 +1,7 @@
 import pLimit, { type LimitFunction } from "p-limit";
 import { AgentError } from "../../core/model/base/errors.ts";
-import type { JsonObject } from "../../core/model/object/json.ts";
+import { memoize } from "../../core/model/base/memoize.ts";
+import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { isCrd } from "../../core/model/object/kind-family.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
@@ -147,6 +148,9 @@ export class SlowRequests {
   }
 }
 
+/** The bodies of a CRD's dry run and of its write share their `spec`. */
+const isLargeSpec = memoize((spec: JsonObject) => JSON.stringify(spec).length > LARGE_CRD_LENGTH);
+
 function isLargeCrd(body: JsonObject | undefined): boolean {
-  return body !== undefined && isCrd(idOf(body)) && JSON.stringify(body).length > LARGE_CRD_LENGTH;
+  return body !== undefined && isCrd(idOf(body)) && isLargeSpec(objectAt(body, "spec") ?? body);
 }
