@@ -4,6 +4,7 @@ import { enableCompileCache, flushCompileCache, getCompileCacheDir } from "node:
 import { readLockstepVersion } from "./adapters/files/version.ts";
 import { prepareCompileCache } from "./adapters/runtime/compile-cache.ts";
 import { collectWhenIdle } from "./adapters/runtime/idle-collection.ts";
+import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
 import { parseArguments } from "./cli/arguments/parser.ts";
 import type * as Program from "./main.ts";
 
@@ -39,6 +40,7 @@ async function start(): Promise<number> {
 }
 
 async function loadProgram(): Promise<typeof Program> {
+  tuneV8(process.versions.node);
   if (getCompileCacheDir() === undefined && !process.env["NODE_DISABLE_COMPILE_CACHE"]) {
     const folder = prepareCompileCache(process.env, process.geteuid?.());
     if (folder !== undefined) enableCompileCache(folder);

@@ -48,7 +48,7 @@ import { openCommandRenderers, openRenderers } from "./adapters/render/renderers
 import { expectGarbage } from "./adapters/runtime/idle-collection.ts";
 import { openPrompt } from "./adapters/runtime/prompt.ts";
 import { Shutdown } from "./adapters/runtime/shutdown.ts";
-import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
+import { tuneV8ForAgent } from "./adapters/runtime/v8-flags.ts";
 import { ScriptPool } from "./adapters/scripts/script-pool.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
@@ -149,7 +149,7 @@ export async function main(
   command: Exclude<Command, { readonly text: string }>,
   version: string,
 ): Promise<number> {
-  tuneV8(process.versions.node);
+  if (command.name === "run") tuneV8ForAgent(process.versions.node);
   if (OFFLINE_COMMANDS.has(command.name)) neverOffload();
   startOutput(command);
   invocation = { name: command.name, configFolder: dirname(resolve(command.config)), version };

@@ -8,7 +8,7 @@ const NEWEST_TESTED_NODE = 26;
 const MEMORY_FLAGS = [
   // By default, the heap grows to four times the live data before it is collected.
   "--heap-growing-percent=25",
-  // Otherwise a function that has baseline code, as all do here, is never dropped when it falls out of use.
+  // Otherwise a function that has baseline code, as all of an agent's do, is never dropped when it falls out of use.
   "--flush-baseline-code",
   // Keeps V8 from optimizing undici's WebAssembly HTTP parser, which would take about 20 MiB.
   "--no-wasm-tier-up",
@@ -21,11 +21,48 @@ const CPU_FLAGS = [
   "--no-parallel-scavenge",
   // CPU time is spread over thousands of functions, so inlining costs more than it saves.
   "--no-turbo-inlining",
-  // Baseline code is cheap to compile, and runs until a function is optimized.
-  "--always-sparkplug",
   // Optimizes a function only after about twice the usual work. Waiting much longer slows the first plan of a
   // large stack.
   "--invocation-count-for-turbofan=6000",
+];
+
+/** Most commands end within a second, before collecting garbage or optimizing can pay. */
+const START_FLAGS = [
+  // Nearly all that a start allocates survives, and would be copied again at each of many small steps.
+  "--semi-space-growth-factor=16",
+  // By default, the first full collection starts at a third of the heap's first limit.
+  "--incremental-marking-hard-trigger=100",
+  "--invocation-count-for-maglev=3000",
+];
+
+const AGENT_FLAGS = [
+  // These are V8's defaults for the flags above. An agent must collect early enough to do it in short steps.
+  "--semi-space-growth-factor=2",
+  "--incremental-marking-hard-trigger=0",
+  "--invocation-count-for-maglev=400",
+  // Baseline code is cheap to compile, and runs until a function is optimized.
+  "--always-sparkplug",
+];
+
+/** Node's own modules that the program loads at its start, apart from those that these load in turn. */
+const BUILTINS = [
+  "assert",
+  "child_process",
+  "crypto",
+  "dns/promises",
+  "http2",
+  "https",
+  "os",
+  "perf_hooks",
+  "process",
+  "readline",
+  "readline/promises",
+  "stream/consumers",
+  "timers/promises",
+  "tty",
+  "vm",
+  "worker_threads",
+  "zlib",
 ];
 
 export function acceptsV8Flags(nodeVersion: string): boolean {
@@ -33,10 +70,17 @@ export function acceptsV8Flags(nodeVersion: string): boolean {
 }
 
 /**
- * Lowers V8's use of memory and CPU. Call it after the imports: once a flag changes, Node can no longer use the
- * precompiled code of its own modules.
+ * Lowers V8's use of memory and CPU. Call it before the program is loaded. V8 accepts cached code only under the flags
+ * that it was compiled with, so these are the same for every command.
  */
 export function tuneV8(nodeVersion: string): void {
   if (!acceptsV8Flags(nodeVersion)) return;
-  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS].join(" "));
+  // Once a flag changes, Node can no longer use the precompiled code of its own modules.
+  for (const name of BUILTINS) process.getBuiltinModule(name);
+  setFlagsFromString([...MEMORY_FLAGS, ...CPU_FLAGS, ...START_FLAGS].join(" "));
+}
+
+/** Call it once the program is loaded. */
+export function tuneV8ForAgent(nodeVersion: string): void {
+  if (acceptsV8Flags(nodeVersion)) setFlagsFromString(AGENT_FLAGS.join(" "));
 }
