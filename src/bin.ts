@@ -14,6 +14,8 @@ const UNAVAILABLE_EXIT_CODE = 3;
 process.exitCode = await start();
 
 async function start(): Promise<number> {
+  // This comes first, because each small collection before it brings the first full one closer.
+  tuneV8(process.versions.node);
   const version = await readLockstepVersion();
   const parsed = parseArguments(process.argv.slice(2), version, process.env["LOCKSTEP_SERVER"]);
   if (!parsed.ok) return (await loadProgram()).rejectArguments(parsed.problems);
@@ -40,7 +42,6 @@ async function start(): Promise<number> {
 }
 
 async function loadProgram(): Promise<typeof Program> {
-  tuneV8(process.versions.node);
   if (getCompileCacheDir() === undefined && !process.env["NODE_DISABLE_COMPILE_CACHE"]) {
     const folder = prepareCompileCache(process.env, process.geteuid?.());
     if (folder !== undefined) enableCompileCache(folder);

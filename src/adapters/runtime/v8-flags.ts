@@ -30,7 +30,7 @@ const CPU_FLAGS = [
 const START_FLAGS = [
   // Nearly all that a start allocates survives, and would be copied again at each of many small steps.
   "--semi-space-growth-factor=16",
-  // By default, the first full collection starts at a third of the heap's first limit.
+  // By default, a full collection starts well before the heap has reached its limit.
   "--incremental-marking-hard-trigger=100",
   "--invocation-count-for-maglev=3000",
 ];
