@@ -4,6 +4,7 @@ import { enableCompileCache, flushCompileCache, getCompileCacheDir } from "node:
 import { readLockstepVersion } from "./adapters/files/version.ts";
 import { prepareCompileCache } from "./adapters/runtime/compile-cache.ts";
 import { collectWhenIdle } from "./adapters/runtime/idle-collection.ts";
+import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
 import { parseArguments } from "./cli/arguments/parser.ts";
 import type * as Program from "./main.ts";
 
@@ -13,6 +14,8 @@ const UNAVAILABLE_EXIT_CODE = 3;
 process.exitCode = await start();
 
 async function start(): Promise<number> {
+  // This comes first, because each small collection before it brings the first full one closer.
+  tuneV8(process.versions.node);
   const version = await readLockstepVersion();
   const parsed = parseArguments(process.argv.slice(2), version, process.env["LOCKSTEP_SERVER"]);
   if (!parsed.ok) return (await loadProgram()).rejectArguments(parsed.problems);
