@@ -98,7 +98,7 @@ export class ClusterCache {
    * Watches that use the agent's identity instead of the stack's. They are kept separate so that a
    * tenant's manifests cannot use them to read objects that the stack may not read.
    */
-  readonly agentWatches: Watches;
+  readonly #agentWatches: Watches;
   readonly #setup: StackSetup;
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
@@ -137,7 +137,7 @@ export class ClusterCache {
     this.#state = state;
     this.#queue = queue;
     this.watches = new Watches(setup.ports, queue, setup.rules.manager);
-    this.agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
+    this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     const { kinds, watches } = this;
     this.#podIndex = new PodIndex(watches);
@@ -172,7 +172,7 @@ export class ClusterCache {
   get hasQueuedChange(): boolean {
     const { ref, current } = this.#state;
     const key = objectKey(ref.id);
-    const watched = this.agentWatches.stateOf(namedSelection(ref))?.objects.get(key);
+    const watched = this.#agentWatches.stateOf(namedSelection(ref))?.objects.get(key);
     const isKnown = watched && current?.live && !isNewer(watched, current.live);
     const changeCount = this.#queue.size + this.#statuses.unassessedCount;
     return changeCount > Number(isKnown === true && this.#queue.has(key));
@@ -195,7 +195,7 @@ export class ClusterCache {
   async observe(desired: DesiredState, options: ObserveOptions): Promise<ObservedState> {
     const index = this.#updateIndex(desired);
     await this.#updateWatches(index, options);
-    const stateWatch = this.agentWatches.stateOf(namedSelection(this.#state.ref));
+    const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     const stateConfigMap = stateWatch?.objects.get(objectKey(this.#state.ref.id));
     if (stateConfigMap !== undefined) this.#state.onWatchUpdate(stateConfigMap);
     else if (stateWatch !== undefined) this.#state.onWatchAbsence(stateWatch);
@@ -203,7 +203,7 @@ export class ClusterCache {
     const digestKeys =
       index.configSources.length === 0
         ? undefined
-        : await this.#digestKeys.read(this.agentWatches, options.mayWrite);
+        : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
     // A refresh follows every `await` below that starts a watch or reads, so the result is consistent.
     this.#refresh(index);
     await this.#setCopiesAside(options);
@@ -265,7 +265,7 @@ export class ClusterCache {
     const errors = this.#setup.ports.cluster
       .findErrors()
       .filter(({ id }) => !this.kinds.testKinds.has(id));
-    const stateWatch = this.agentWatches.stateOf(namedSelection(this.#state.ref));
+    const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
     if (stateWatch === undefined || !isForbidden(stateWatch)) return errors;
     return [
       ...errors,
@@ -292,21 +292,21 @@ export class ClusterCache {
 
   relist(): void {
     this.#ownedObjects.relist();
-    for (const watch of [...this.watches.all, ...this.agentWatches.all]) watch.relist();
+    for (const watch of [...this.watches.all, ...this.#agentWatches.all]) watch.relist();
   }
 
   /** Call it only before `close`. Returns none if they may lag behind the stack's own writes or prunes. */
   detachWatches(): readonly ResourceWatch[] {
     this.forgetConfirmedWrites();
     if (this.#responses.writtenObjects.size + this.#orphans.size > 0) return [];
-    return [...this.watches.detach(), ...this.agentWatches.detach()];
+    return [...this.watches.detach(), ...this.#agentWatches.detach()];
   }
 
   close(): void {
     this.#ownedObjects.close();
     this.#statuses.close();
     this.watches.set([]);
-    this.agentWatches.set([]);
+    this.#agentWatches.set([]);
   }
 
   /**
@@ -438,15 +438,15 @@ export class ClusterCache {
       ...(await this.#operators.select()),
       ...this.#referencedObjects.selections,
     ]);
-    this.agentWatches.set([
+    this.#agentWatches.set([
       namedSelection(this.#state.ref),
       ...(index.configSources.length === 0 ? [] : [this.#digestKeys.selection]),
     ]);
     await Promise.all([
       this.watches.waitForInitialLists(),
-      this.agentWatches.waitForInitialLists(),
+      this.#agentWatches.waitForInitialLists(),
     ]);
-    this.agentWatches.takeResync();
+    this.#agentWatches.takeResync();
     await this.#kindFacts.update([...memberSelections, ...targets.map(namedSelection)], () => {
       this.#needsFullRefresh = true;
     });

@@ -1,7 +1,7 @@
 import { Index } from "../../core/model/base/collections.ts";
 import { CONTROL_KEYS } from "../../core/model/base/control-keys.ts";
 import { isJsonEqual, type JsonObject, listAt, textAt } from "../../core/model/object/json.ts";
-import { labelOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
+import { labelOf } from "../../core/model/object/live-object.ts";
 import { idOfSelection, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { hasEndedByItself } from "../../core/rollout/crashes/ended-pods.ts";
 import { isStatusWrite } from "../../core/rollout/gates/status-update.ts";
@@ -41,8 +41,6 @@ export class Watches {
   #needsResync = false;
   #isDetached = false;
   #onObject: ((object: JsonObject) => void) | undefined;
-  /** The version of an object whose next change is not queued. */
-  #beforeEcho: JsonObject | undefined;
 
   /** @param manager The stack's field manager. Without it, no change is queued as an edit. */
   constructor(ports: Ports, queue: Pick<WorkQueue, "add" | "requestPass">, manager?: string) {
@@ -61,22 +59,6 @@ export class Watches {
    */
   listen(onObject: (object: JsonObject) => void): void {
     this.#onObject = onObject;
-  }
-
-  /**
-   * Runs a write that needs no pass, and drops the event that follows the version `before`. That event may
-   * arrive before the response. If it is another client's, the write conflicts, and the event of its retry is queued.
-   * @param write Returns whether it has made a new version.
-   */
-  async withoutEcho(before: JsonObject, write: () => Promise<boolean>): Promise<void> {
-    this.#beforeEcho = before;
-    let isWritten = false;
-    try {
-      isWritten = await write();
-    } finally {
-      if (!isWritten && this.#beforeEcho !== before) this.#queue.requestPass();
-      if (!isWritten) this.#beforeEcho = undefined;
-    }
   }
 
   stateOf(selection: ObjectSelection): WatchState | undefined {
@@ -160,7 +142,6 @@ export class Watches {
 
   #onObjectChange(selection: ObjectSelection, key: ObjectKey, previous?: JsonObject): void {
     const object = this.stateOf(selection)?.objects.get(key);
-    if (object && this.#takeEcho(previous)) return;
     if (object !== undefined) this.#onObject?.(object);
     if (object?.["kind"] === "Pod" && hasEndedByItself(object)) this.#keepEndedPod(object);
     const isStatusOnly = object && previous && isStatusWrite(previous, object);
@@ -169,13 +150,6 @@ export class Watches {
     const isEdited =
       previous !== undefined && manager !== undefined && isEdit(previous, object, manager);
     this.#queue.add(key, isEdited ? "edit" : "object");
-  }
-
-  #takeEcho(previous: JsonObject | undefined): boolean {
-    const before = this.#beforeEcho;
-    if (!before || !previous || uidOf(before) !== uidOf(previous)) return false;
-    this.#beforeEcho = undefined;
-    return resourceVersionOf(before) === resourceVersionOf(previous);
   }
 
   #keepEndedPod(pod: JsonObject): void {

@@ -18,7 +18,6 @@ import type { ClusterCache } from "../cache/cluster-cache.ts";
 import type { StackEditLog } from "../edits/stack-edit-log.ts";
 import type { PublisherContext } from "../publish/context.ts";
 import { recordEvents } from "../publish/events.ts";
-import { isNewer } from "../runtime/selections.ts";
 import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
@@ -47,7 +46,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly state: StateStore;
   readonly holds: StackHolds;
   readonly source: Pick<SourceTracker, "changes" | "verifiedRepository">;
-  readonly cache: Pick<ClusterCache, "agentWatches" | "remainingMembers" | "watches">;
+  readonly cache: Pick<ClusterCache, "remainingMembers" | "watches">;
   readonly planning: Pick<PlannerState, "history" | "receipts" | "stateAge">;
   readonly executor: Pick<Executor, "slowKeys">;
   readonly announcer: Pick<Announcer, "endPass" | "textToStore">;
@@ -122,46 +121,28 @@ export class Recorder {
 
   /** Writes pending changes to the state ConfigMap at once, regardless of the rate limit. */
   async flush(): Promise<void> {
-    await this.#writePending();
-  }
-
-  /** @returns whether there was something to write. */
-  async #writePending(): Promise<boolean> {
     const { planning, state } = this.#deps;
-    if (state.current === undefined) return false;
+    if (state.current === undefined) return;
     const storedFights = planning.history.fightsToStore;
-    const isWritten = await state.write((newest) =>
+    await state.write((newest) =>
       this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) }),
     );
     this.#isStatusDeferred = false;
-    return isWritten;
   }
 
   stop(): void {
     this.#timer.stop();
   }
 
-  /**
-   * The last pass's status needs no new plan, unless something has changed since. A pass reports errors.
-   * @param hasSentSteps The write's event then starts a pass, because only the next plan shows a refused step's phase.
-   */
-  #storeDeferred(hasSentSteps: boolean): void {
+  /** The last pass's status needs no new plan, unless something has changed since. A pass reports errors. */
+  #storeDeferred(): void {
     const { queue, setup, state } = this.#deps;
     if (!queue.isIdle || state.current === undefined) return queue.requestPass();
     const write = async (): Promise<void> => {
-      await (hasSentSteps ? this.flush() : this.#flushWithoutPass());
+      await this.flush();
       this.#writtenAtMs = setup.ports.clock.now();
     };
     this.deferredWrite = write().catch(() => queue.requestPass());
-  }
-
-  async #flushWithoutPass(): Promise<void> {
-    const { cache, state } = this.#deps;
-    const before = state.current?.live ?? {};
-    await cache.agentWatches.withoutEcho(
-      before,
-      async () => (await this.#writePending()) && isNewer(state.current?.live ?? before, before),
-    );
   }
 
   async #store(pass: AppliedPass | undefined): Promise<void> {
@@ -196,8 +177,7 @@ export class Recorder {
         this.#serializedStatus?.status === status &&
         isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
       this.#isStatusDeferred = !isStored;
-      const hasSentSteps = Boolean(pass?.results.size);
-      if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred(hasSentSteps));
+      if (!isStored) this.#timer.set(dueInMs, () => this.#storeDeferred());
       return;
     }
     await this.#write((newest) =>

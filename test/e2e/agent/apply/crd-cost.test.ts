@@ -53,6 +53,6 @@ describeReal("a large CRD", () => {
     const stored = entries.filter(({ resource }) => ["configmaps", "secrets"].includes(resource));
     expect(stored).toHaveLength(3);
     // One serialization is for the roles that the test installs.
-    expect(jsonCalls).toEqual({ parses: 1, serializations: 14 });
+    expect(jsonCalls).toEqual({ parses: 1, serializations: 13 });
   });
 });

@@ -69,7 +69,7 @@ test("a commit for one child costs its parent one revision, two states and two p
     "patch Secret/agents/lockstep-prod.revisions",
     "apply ConfigMap/agents/lockstep-prod",
   ]);
-  expect(agent.passes).toEqual(["app7", "app7", "prod", "prod"]);
+  expect(agent.passes).toEqual(["app7", "app7", "prod", "prod", "app7"]);
   expect(agent.stackOf("prod")?.source.active?.declarations).toBe(declarations);
   expect(agent.stackOf("prod")?.state.rollouts[0]).toMatchObject({ commit, outcome: "succeeded" });
   expect(agent.stackOf("app7")?.state.rollouts[0]).toMatchObject({ commit, outcome: "succeeded" });

@@ -86,7 +86,7 @@ test.each([
     name: "a plain child",
     filesAt: (x: string) => ({ "apps/web/a.yaml": configMapText("a", x) }),
     firstSync: {
-      pass: 2,
+      pass: 3,
       "new watch": 4,
       "find kinds": 1,
       "read ConfigMap": 2,
@@ -99,7 +99,7 @@ test.each([
       "create Secret": 1,
     },
     commit: {
-      pass: 2,
+      pass: 3,
       "read Namespace": 1,
       "dry-run ConfigMap": 1,
       "apply ConfigMap": 3,
@@ -111,7 +111,7 @@ test.each([
     filesAt: releaseAt,
     firstSync: {
       render: 1,
-      pass: 3,
+      pass: 4,
       "new watch": 4,
       "find kinds": 1,
       "read ConfigMap": 2,
@@ -126,7 +126,7 @@ test.each([
     },
     commit: {
       render: 1,
-      pass: 2,
+      pass: 3,
       "new watch": 1,
       "read ConfigMap": 1,
       "read Lease.coordination.k8s.io": 1,

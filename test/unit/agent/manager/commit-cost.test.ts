@@ -42,7 +42,7 @@ test("the cost of a commit to one object", async () => {
   const counts = await countCommit((x) => ({ "clusters/prod/a.yaml": configMapText("a", x) }), {
     children: undefined,
   });
-  expect(counts).toEqual({ passes: 2, requests: 6, stateWrites: 3, renders: 0 });
+  expect(counts).toEqual({ passes: 3, requests: 6, stateWrites: 3, renders: 0 });
 });
 
 test("the cost of a commit to a HelmRelease's values, with that of its parent", async () => {
@@ -50,5 +50,5 @@ test("the cost of a commit to a HelmRelease's values, with that of its parent", 
     (x) => ({ ...FLUX_SOURCES, "clusters/prod/db.yaml": helmRelease("db", { values: { x } }) }),
     FLUX_PARENT,
   );
-  expect(counts).toEqual({ passes: 5, requests: 18, stateWrites: 5, renders: 1 });
+  expect(counts).toEqual({ passes: 7, requests: 18, stateWrites: 5, renders: 1 });
 });
