@@ -58,6 +58,8 @@ interface Build {
    * two pinned copies, which show the random parts of the output.
    */
   readonly hasTemplates: boolean;
+  /** Whether it renders a Helm release that is installed already. */
+  readonly isUpgrade?: boolean;
   /** Lets one process do those three renders, if the chart allows it. */
   readonly combine?: (files: Files) => Promise<CombinedRender | undefined>;
   /** Whether the inputs are an earlier build's output with secrets, as in post-rendering. */
@@ -315,7 +317,9 @@ export class Builder {
     makeCopies: () => Promise<readonly Files[]>,
     firstRun: Promise<unknown>,
   ): Promise<ProgramResult | undefined> {
-    if (!build.isRandom || !this.#slots.hasFreeSlot) return undefined;
+    // Two runs of a large chart take much memory, of which the agent has least to spare in a first sync.
+    const isWorthMemory = isSmall(build) || build.isUpgrade === true;
+    if (!build.isRandom || !isWorthMemory || !this.#slots.hasFreeSlot) return undefined;
     const { connection } = build;
     let hasAllResponses = true;
     const cancelTimer = after(EARLY_COPY_WAIT_MS, () => {
