@@ -31,7 +31,7 @@ const CLIENT_SIDE_TOOLS = ["kubectl", "helm3"] as const;
 const TOOLS = [...CLIENT_SIDE_TOOLS, "helm"] as const;
 const STEP_KEY = "example.org/step";
 const PASSES_MAX = 6;
-const MANUAL = new URL("../../../../docs/reference/writes.md", import.meta.url);
+const MANUAL = new URL("../../../../docs/guides/manifests.md", import.meta.url);
 
 type Commit = (typeof COMMITS)[number];
 type Tool = (typeof TOOLS)[number];

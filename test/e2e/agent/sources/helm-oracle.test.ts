@@ -30,7 +30,7 @@ interface Circumstances {
   readonly isAtHelmRevision: boolean;
 }
 
-/** Every way in which Lockstep differs from Helm on purpose. Each belongs in `docs/reference/helm.md`. */
+/** Every way in which Lockstep differs from Helm on purpose. Each belongs in `docs/guides/helm.md`. */
 const INTENDED_DIFFERENCES: Readonly<
   Record<string, (difference: Difference, circumstances: Circumstances) => boolean>
 > = {
