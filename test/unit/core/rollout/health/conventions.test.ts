@@ -25,9 +25,10 @@ test.each(
   expect(assessState(state)).toBe(state.expectedVerdict);
 });
 
-// The counts are the figures in docs/reference/health-rules.md. In order, they count the states
-// that are wrongly ready, unhealthy, wrongly held, healthy, reported as failed, and labelled as
-// failed. If you tune a rule on the held-out sample, collect a new sample to measure it.
+// The counts are the figures in test/fixtures/health/README.md and docs/concepts/health.md. In
+// order, they count the states that are wrongly ready, unhealthy, wrongly held, healthy, reported as
+// failed, and labelled as failed. If you tune a rule on the held-out sample, collect a new sample to
+// measure it.
 test.each([
   ["tuning", readStateFolder("operators"), [1, 334, 10, 166, 66, 123]],
   ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
