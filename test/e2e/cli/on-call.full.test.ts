@@ -19,7 +19,7 @@ import { startReceiver } from "../../support/network/webhook-receiver.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
-const INSTALL_GUIDE = join(import.meta.dirname, "../../../docs/install.md");
+const ROLES_PAGE = join(import.meta.dirname, "../../../docs/reference/permissions.md");
 
 /** Applies the ConfigMap of an installation, as `install` and the chart render it. */
 async function install(namespace: string, name: string, config): Promise<void> {
@@ -74,7 +74,7 @@ describeReal("on call with only a kubeconfig", () => {
 
     user = await reserveUser({ isAdmin: false });
     const [, role = ""] =
-      /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(INSTALL_GUIDE, "utf8")) ?? [];
+      /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(ROLES_PAGE, "utf8")) ?? [];
     const input = role.replaceAll("lockstep-system", agentNamespace);
     await runKubectl(["apply", "-f", "-"], input);
     for (const commandLine of [

@@ -201,7 +201,7 @@ describeReal("roles", () => {
     },
   );
 
-  // These are the steps of docs/guides/self-management.md.
+  // These are the steps of "Manage the agent from Git" in docs/upgrading.md.
   test.runIf(IS_SOAK)(
     "the agent manages its own installation, and neither prunes itself nor removes its own permissions",
     { timeout: 180_000 },
@@ -216,10 +216,7 @@ describeReal("roles", () => {
       await workspace.configure(selfManaged);
       const { stdout: installed } = await install();
       expect(installed).not.toMatch(/escalate|- bind|"\*"/);
-      const guide = await readFile(
-        join(import.meta.dirname, "../../../docs/guides/self-management.md"),
-        "utf8",
-      );
+      const guide = await readFile(join(import.meta.dirname, "../../../docs/upgrading.md"), "utf8");
       const kustomization =
         /```yaml\n\s*(# lockstep\/kustomization\.yaml[^`]*)```/.exec(guide)?.[1] ?? "";
       await workspace.commit({
