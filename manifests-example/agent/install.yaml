@@ -64,7 +64,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: lockstep
-          image: lockstep:0.6.0
+          image: lockstep:0.7.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
