@@ -17,7 +17,7 @@ const ACCEPT_AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGro
 
 /**
  * Resources and subresources that the embedded cluster does not serve; see
- * docs/development/embedded-cluster.md.
+ * simulator/README.md.
  */
 const NOT_SERVED =
   /^(componentstatuses|ipaddresses|servicecidrs|volumeattributesclasses)|\/(attach|ephemeralcontainers|exec|log|portforward|proxy|resize)$/;

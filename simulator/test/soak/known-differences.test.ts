@@ -18,7 +18,7 @@ import { objectOf, STRING } from "./objects/widget-schema.ts";
 
 // `$ns` stands for the scenario's namespace.
 
-const DOCS_PAGE = join(import.meta.dirname, "../../../docs/development/embedded-cluster.md");
+const DOCS_PAGE = join(import.meta.dirname, "../../README.md");
 const EVENT = {
   involvedObject: { kind: "Pod", name: "p", namespace: "$ns" },
   reason: "R",
@@ -27,7 +27,7 @@ const EVENT = {
 const WITH_STATUS_SUBRESOURCE = { subresources: { status: {} } };
 
 /**
- * One scenario for each difference that docs/development/embedded-cluster.md lists. Each test expects
+ * One scenario for each difference that simulator/README.md lists. Each test expects
  * the two servers to respond differently. If one fails, that difference is gone: remove it here and in
  * the docs.
  */

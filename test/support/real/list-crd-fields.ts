@@ -1,4 +1,4 @@
-// Writes the paths of a CRD's `spec` to test/fixtures/tool-fields. See docs/development/testing.md.
+// Writes the paths of a CRD's `spec` to test/fixtures/tool-fields. See test/README.md.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { parse } from "yaml";

@@ -2,7 +2,7 @@ import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/
 
 /**
  * The schema keywords that are not compared: `description`, `default` (which holds Go's zero values),
- * and those that the embedded cluster omits; see docs/development/embedded-cluster.md.
+ * and those that the embedded cluster omits; see simulator/README.md.
  */
 const IGNORED_KEYWORDS: readonly string[] = [
   "description",

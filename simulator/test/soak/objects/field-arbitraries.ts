@@ -19,7 +19,7 @@ export function metadataArbitrary(): fc.Arbitrary<JsonObject> {
 
 /**
  * Random labels and finalizers without null or empty values. For custom resources, the simulator and a
- * real server treat those differently: see the row "CRDs" in docs/development/embedded-cluster.md.
+ * real server treat those differently: see the row "CRDs" in simulator/README.md.
  */
 export function plainMetadata(): fc.Arbitrary<JsonObject> {
   return fc
