@@ -1,4 +1,4 @@
-# Prometheus alerting rules for Lockstep. See docs/guides/monitoring.md.
+# Prometheus alerting rules for Lockstep. See docs/guides/notifications.md.
 # Every replica reports every stack, so rules about a stack's state read the replica that holds its Lease.
 groups:
   - name: lockstep
