@@ -13,7 +13,7 @@ interface Section {
 
 const SECTIONS: readonly Section[] = [
   { heading: "## Cluster", prefixes: ["cluster"] },
-  { heading: "## Agent", prefixes: ["agent"] },
+  { heading: "## Agent", prefixes: ["agent", "withheldValuesFile"] },
   { heading: "### Login and OIDC", prefixes: ["agent.auth"] },
   { heading: "## Stack", prefixes: [""] },
   {
@@ -36,32 +36,7 @@ const SECTIONS: readonly Section[] = [
       "commonMetadata",
     ],
   },
-  { heading: "### Helm chart", prefixes: ["helm"] },
-  {
-    heading: "### Helm values",
-    prefixes: [
-      "helm.values",
-      "helm.secretFiles",
-      "helm.allowStoreReferences",
-      "helm.parameters",
-      "helm.fileParameters",
-      "helm.ignoreMissingValuesFiles",
-      "helm.replacesDefaultValues",
-    ],
-  },
-  {
-    heading: "### Helm hooks, tests and CRDs",
-    prefixes: [
-      "helm.wait",
-      "helm.test",
-      "helm.disableHooks",
-      "helm.installRetries",
-      "helm.skipHooks",
-      "helm.crds",
-      "helm.skipCrds",
-      "helm.takeOverCrds",
-    ],
-  },
+  { heading: "### Helm", prefixes: ["helm"] },
   { heading: "### Kustomize", prefixes: ["kustomize"] },
   { heading: "### SOPS decryption", prefixes: ["decryption"] },
   { heading: "### Variables", prefixes: ["substitute"] },
@@ -75,10 +50,8 @@ const SECTIONS: readonly Section[] = [
   },
   {
     heading: "## Ordering and health",
-    prefixes: ["dependsOn", "gates"],
+    prefixes: ["dependsOn", "gates", "associations", "external", "health"],
   },
-  { heading: "### Associations and external targets", prefixes: ["associations", "external"] },
-  { heading: "### Health rules", prefixes: ["health"] },
   {
     heading: "### Automatic rollback",
     prefixes: ["onFailure", "history"],
@@ -88,10 +61,9 @@ const SECTIONS: readonly Section[] = [
   {
     heading: "## Drift and pruning",
     prefixes: ["prune", "fights"],
-    note: "See [Drift](../concepts/drift.md) and [Pruning](../concepts/pruning.md).",
   },
   {
-    heading: "### Field managers and autoscalers",
+    heading: "### Field managers",
     prefixes: ["ownership"],
   },
   { heading: "### Ignore rules", prefixes: ["ignore"] },
@@ -106,40 +78,100 @@ const SECTIONS: readonly Section[] = [
     heading: "## Reports and pull requests",
     prefixes: ["reports"],
   },
-  { heading: "## Checks", prefixes: ["gates.analysis"] },
+  { heading: "## Metric checks", prefixes: ["gates.analysis"] },
 ];
 const PREFIXES = SECTIONS.flatMap(({ prefixes }) => prefixes).toSorted(
   (a, b) => b.length - a.length,
 );
 
+/** Keys that exist to carry a field or a convention of Flux or Argo CD. */
+const TOOL_KEYS = `
+  withheldValuesFile replaces commonMetadata namespaceMetadata allow.projects applicationSet resourceSet
+  cluster.annotations cluster.argocd
+  source.revision source.ignore source.conventions source.directory source.certSecretRef
+  source.artifact.mediaType source.artifact.certSecretRef
+  helm.chart.certSecretRef helm.versionSuffix helm.versionCounter helm.storageNamespace helm.maxHistory
+  helm.postRenderStrategy helm.templateOnly helm.skipSchemaValidation helm.kubeVersion helm.apiVersions
+  helm.secretFiles helm.ignoreMissingValuesFiles helm.replacesDefaultValues helm.allowStoreReferences
+  helm.parameters helm.fileParameters helm.disableHooks helm.installRetries helm.testOptions helm.crds
+  helm.postRenderers helm.skipHooks helm.wait helm.valuesFrom[].targetPath helm.valuesFrom[].literal
+  kustomize.patches[].options kustomize.ignoreMissingComponents kustomize.namePrefix kustomize.nameSuffix
+  kustomize.labels kustomize.commonAnnotations kustomize.replicas
+  decryption.ignoreMac substitute.always
+  children.roots children.sources children.aliases children.apply children.waitForRollouts
+  children.accept children.exclude children.allowUnsetVariables
+  gates.healthChecks windows[].group ignore[].target ignore[].pointer ignore[].driftOnly`;
+
+/** Rules about a kind, in the syntax of the built-in catalogue. */
+const CATALOGUE_KEYS = `
+  associations external.endpoints health apply.neverRecreate secrets.templates secrets.references
+  ownership.autoscalers ownership.allow[].addsOnly ownership.allow[].annotation ownership.allow[].marker`;
+
+/** The page only names these keys and sections. */
+export const LEFT_TO_EXPLAIN: ReadonlySet<string> = new Set(
+  `${TOOL_KEYS} ${CATALOGUE_KEYS}`.trim().split(/\s+/),
+);
+
 /** Groups whose description also explains their keys, so that one row is enough. */
-const SELF_EXPLANATORY = /(?:[sS]ecretRef|\.target|\.images|\.replicas)$/;
+const SELF_EXPLANATORY = /(?:[sS]ecretRef|\.target|\.images)$/;
 
 /** Groups that are spelled out once. Another group refers to one for the keys that they share. */
 const SHARED = flattenKeys(readConfigKeys()).filter(({ name }) =>
-  /^(?:source\.artifact\.verify|gates\.analysis(?:\[\]\.prometheus\.headers)?|kustomize\.(?:images|patches)|reports\.pullRequest)$/.test(
+  /^(?:source\.artifact\.verify|gates\.analysis(?:\[\]\.prometheus\.headers)?|reports\.pullRequest)$/.test(
     shorten(name),
   ),
 );
 
+const KEY_NAMES = new Set(flattenKeys(readConfigKeys()).map(({ name }) => name));
+
 /** The headings and tables of the configuration reference, as Markdown. */
 export function configurationTables(): string {
-  const rows = readConfigKeys().flatMap(rowsOf);
+  const allRows = readConfigKeys().flatMap(rowsOf);
+  const envKeys = new Set(allRows.map(([key]) => envKeyOf(key)));
+  const rows = allRows.filter(([{ name }]) => !envKeys.has(name));
   return SECTIONS.flatMap((section) => [
     section.heading,
     section.note ?? "",
     table(
-      ["Key", "Default", "Description"],
+      ["Key", "Description"],
       rows
         .filter(([{ name }]) => sectionOf(name) === section)
-        .map(([{ name, schema }, text]) => [`\`${name}\``, describeDefault(schema), text]),
+        .map(([key, text]) => [keyCell(key), withDefault(key, text)]),
     ),
+    nameOmittedKeys(section),
   ])
     .filter(Boolean)
     .join("\n\n");
 }
 
+/** A `…File` key shares its row with the `…Env` key that can replace it. */
+function envKeyOf({ name }: Key): string | undefined {
+  const envKey = name.replace(/File$/, "Env");
+  return envKey !== name && KEY_NAMES.has(envKey) ? envKey : undefined;
+}
+
+function keyCell(key: Key): string {
+  const envKey = envKeyOf(key);
+  return envKey === undefined
+    ? `\`${key.name}\``
+    : `\`${key.name}\`, \`${lastName({ name: envKey })}\``;
+}
+
+function withDefault({ schema }: Key, text: string): string {
+  const fallback = describeDefault(schema);
+  if (["", "`[]`", "`{}`"].includes(fallback)) return text;
+  return fallback === "required" ? `${text} Required.` : `${text} Default: ${fallback}.`;
+}
+
+function nameOmittedKeys(section: Section): string {
+  const names = [...LEFT_TO_EXPLAIN].filter((name) => sectionOf(name) === section);
+  return names.length === 0
+    ? ""
+    : `\`lockstep explain\` describes ${listAsCode(names.toSorted())}.`;
+}
+
 function rowsOf(key: Key): (readonly [Key, string])[] {
+  if (LEFT_TO_EXPLAIN.has(shorten(key.name))) return [];
   const description = key.schema.description ?? "";
   if (key.keys.length === 0) return [[key, description]];
   if (description !== "" && SELF_EXPLANATORY.test(key.name)) {
@@ -182,7 +214,11 @@ function contentOf(key: Key): unknown {
 }
 
 function listNames(keys: readonly Key[]): string {
-  return new Intl.ListFormat("en-GB").format(keys.map((key) => `\`${lastName(key)}\``));
+  return listAsCode(keys.map(lastName));
+}
+
+function listAsCode(names: readonly string[]): string {
+  return new Intl.ListFormat("en-GB").format(names.map((name) => `\`${name}\``));
 }
 
 function linkTo({ name }: Key): string {
@@ -195,7 +231,7 @@ function sectionOf(name: string): Section | undefined {
   return SECTIONS.find(({ prefixes }) => prefixes.includes(longest));
 }
 
-function lastName({ name }: Key): string {
+function lastName({ name }: Pick<Key, "name">): string {
   return name.slice(name.lastIndexOf(".") + 1);
 }
 

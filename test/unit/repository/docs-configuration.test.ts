@@ -8,7 +8,7 @@ import { findPodProblems } from "../../../src/core/config/install/pod-config.ts"
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
-import { configurationTables } from "./configuration-tables.ts";
+import { configurationTables, LEFT_TO_EXPLAIN } from "./configuration-tables.ts";
 import { withGeneratedParts } from "./generated-parts.ts";
 import { codeBlocks, PAGES, ROOT, read } from "./manual.ts";
 
@@ -52,6 +52,11 @@ test("the reference is up to date (npm run docs)", async () => {
   await expect(withGeneratedParts(PAGE, { keys: configurationTables() })).toMatchFileSnapshot(
     join(ROOT, PAGE),
   );
+});
+
+test("every key that the reference leaves to explain exists", () => {
+  const names = flattenKeys(readConfigKeys()).map(({ name }) => name.replace("stacks[].", ""));
+  expect([...LEFT_TO_EXPLAIN].filter((name) => !names.includes(name))).toEqual([]);
 });
 
 test("the JSON Schema is up to date (npm run docs)", async () => {

@@ -11,6 +11,10 @@ export function withGeneratedParts(page: string, parts: Readonly<Record<string, 
   return read(page).replaceAll(NAMED_PART, (_, name: string) => `\n\n${parts[name]}\n\n`);
 }
 
+export function list(items: readonly string[]): string {
+  return items.map((item) => `- ${item}`).join("\n");
+}
+
 /** Columns are padded as Biome formats them. */
 export function table(header: readonly string[], rows: readonly string[][]): string {
   const widths = header.map((title, column) =>
