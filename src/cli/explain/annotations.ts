@@ -61,7 +61,7 @@ export const GIT_ANNOTATIONS: readonly Setting[] = [
     values: '`"true"`',
     default: "it stops an automatic rollback",
     meaning:
-      "The Job or hook changes nothing that an older version needs, so it does not [stop a rollback](../reference/judging.md#would-going-back-help).",
+      "The Job or hook changes nothing that an older version needs, so it does not [stop a rollback](../guides/rollback.md#roll-back-automatically-when-a-rollout-fails).",
   },
   {
     key: CONTROL_KEYS.mode,
@@ -118,7 +118,7 @@ export const LIVE_ANNOTATIONS: readonly Setting[] = [
     values: "a duration and a reason, such as `2h INC-43`, or `end`",
     default: "manual edits are drift",
     meaning:
-      "Starts, extends or ends a [hot-fix](../guides/hotfixes.md), during which manual edits stay live.",
+      "Starts, extends or ends a [hot-fix](../guides/incidents.md#edit-an-object-by-hand), during which manual edits stay live.",
   },
   {
     key: CONTROL_KEYS.revert,
@@ -161,7 +161,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: CONTROL_KEYS.rendered,
     meaning:
-      "The digest of a manifest that depends on [inputs outside the commit](../concepts/inputs.md).",
+      "The digest of a manifest that depends on [inputs outside the commit](../guides/sources.md#stored-revisions).",
   },
   {
     key: CONTROL_KEYS.sourcePath,
@@ -174,7 +174,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: CONTROL_KEYS.lastEdit,
     meaning:
-      "The [person](../concepts/attribution.md#name-the-person) who made the latest write. The policy of `install --record-users` sets it.",
+      "The [person](../concepts/drift.md#name-the-person) who made the latest write. The policy of `install --record-users` sets it.",
   },
   {
     key: CONTROL_KEYS.filledBy,
@@ -184,7 +184,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: CONTROL_KEYS.shared,
     on: "a CRD or Namespace",
-    meaning: "Keeps a CRD that [someone else installed](helm.md#crds), or a protected Namespace.",
+    meaning: "Keeps a CRD that [someone else installed](../guides/helm.md#crds), or a protected Namespace.",
   },
   {
     key: "lockstep.dev/hook-run",
@@ -221,7 +221,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: "lockstep.dev/released",
     on: "a released object, only in `managedFields`",
-    meaning: "Records that the object was [released](../guides/releasing-objects.md).",
+    meaning: "Records that the object was [released](../concepts/pruning.md#stop-managing-an-object).",
   },
   {
     key: "lockstep.dev/before-switch",
@@ -240,7 +240,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     key: "lockstep.dev/record",
     type: "label",
     on: "a Secret",
-    meaning: "Marks a [Helm record](../guides/helm-records.md) that Lockstep wrote.",
+    meaning: "Marks a [Helm record](../guides/helm.md#keep-helm-list-working) that Lockstep wrote.",
   },
   {
     key: "lockstep.dev/inputs-of",
@@ -252,7 +252,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     key: "lockstep.dev/revisions-of",
     type: "label",
     on: "a Secret",
-    meaning: "Marks the list of a stack's [stored revisions](../concepts/revisions.md).",
+    meaning: "Marks the list of a stack's [stored revisions](../guides/sources.md#stored-revisions).",
   },
   {
     key: "lockstep.dev/revision-part-of",
@@ -274,7 +274,7 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   { key: "lockstep.dev/signal-…", on: "a Lease", meaning: "What the replicas tell each other." },
 ];
 
-const ORDER = "../concepts/ordering.md#where-dependencies-come-from";
+const ORDER = "../concepts/ordering.md#built-in-dependencies";
 
 /** The annotations of other tools that Lockstep follows, apart from `PROTECTIONS`. */
 export const FOREIGN_ANNOTATIONS: readonly { readonly keys: string; readonly meaning: string }[] = [
