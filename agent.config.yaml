@@ -16,5 +16,5 @@ stacks:
       url: .lockstep/repository # created from manifests-example on the first start
       branch: main
     namespace: default # for objects that specify none
-    # Pods restart when a Secret or ConfigMap labelled lockstep.dev/watched-by: lockstep changes.
-    # secrets: { watch: labelled, window: 5s, rollAtOnce: 3 } # or watch: all, or off
+    # Pods restart when a commit changes a Secret or ConfigMap that they read at their start.
+    # secrets: { watch: commits, window: 5s, rollAtOnce: 3 } # or watch: labelled, all or off

@@ -34,7 +34,10 @@ function isTopLevel({ kind, name }: Topic): boolean {
 
 /** The links lead into the manual, which the package does not have. */
 function withoutLinks(topic: Topic): Topic {
-  return { ...topic, meaning: topic.meaning.replaceAll(/\[([^[\]]+)\]\([^)]+\)/g, "$1") };
+  const [meaning = "", nextStep = ""] = [topic.meaning, topic.nextStep].map((text) =>
+    text.replaceAll(/\[([^[\]]+)\]\([^)]+\)/g, "$1"),
+  );
+  return { ...topic, meaning, nextStep };
 }
 
 function unknownName(name: string, suggestions: readonly string[]): Problem {

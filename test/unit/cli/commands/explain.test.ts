@@ -165,6 +165,13 @@ test("a section lists its keys, and that of a child only those that it may set",
   expect((await explain("Stack")).stdout).toMatch(/apply +Keys: force, selfHeal, manual\./);
 });
 
+test("advice has no link into the manual", async () => {
+  const { stdout } = await explain("wrong-cluster", "-o", "json");
+  expect(JSON.parse(stdout).topics[0].nextStep).toBe(
+    "Select the right context, or rename the cluster.",
+  );
+});
+
 test("the JSON has no link into the manual", async () => {
   const { stdout } = await explain("lockstep.dev/prune", "-o", "json");
   expect(JSON.parse(stdout).topics).toEqual([
