@@ -1,6 +1,5 @@
 import pLimit, { type LimitFunction } from "p-limit";
 import { AgentError } from "../../core/model/base/errors.ts";
-import { memoize } from "../../core/model/base/memoize.ts";
 import { type JsonObject, objectAt } from "../../core/model/object/json.ts";
 import { isCrd } from "../../core/model/object/kind-family.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -97,7 +96,10 @@ export class SlowRequests {
 
   /** Sends a request. @returns `undefined` if it moved to the background. */
   async run<Result>(request: Request<Result>): Promise<Result | undefined> {
-    if (!isLargeCrd(request.body)) return this.#run(request);
+    const { body } = request;
+    // The bodies of a CRD's dry run and of its write share their `spec`.
+    const spec = body && isCrd(idOf(body)) ? objectAt(body, "spec") : undefined;
+    if (!spec || !this.#setup.workingSet.call(isLarge, spec)) return this.#run(request);
     this.#limitOwnCrds ??= pLimit(LARGE_CRDS_MAX);
     return this.#limitOwnCrds(async () => limitLargeCrds(async () => this.#run(request)));
   }
@@ -148,9 +150,6 @@ export class SlowRequests {
   }
 }
 
-/** The bodies of a CRD's dry run and of its write share their `spec`. */
-const isLargeSpec = memoize((spec: JsonObject) => JSON.stringify(spec).length > LARGE_CRD_LENGTH);
-
-function isLargeCrd(body: JsonObject | undefined): boolean {
-  return body !== undefined && isCrd(idOf(body)) && isLargeSpec(objectAt(body, "spec") ?? body);
+function isLarge(spec: JsonObject): boolean {
+  return JSON.stringify(spec).length > LARGE_CRD_LENGTH;
 }
