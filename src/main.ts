@@ -156,10 +156,11 @@ export async function main(
   // An uncaught error, such as one from a timer, is an internal error.
   process.on("uncaughtException", (error) => process.exit(handleError(error, { output: "text" })));
   process.once("exit", abortRenders);
-  // A signal is the normal way to stop `run`. For any other command it means that the work is
-  // incomplete.
-  const exitCodeOnSignal = command.name === "run" ? EXIT_CODES.success : EXIT_CODES.notInSync;
+  // A signal is the normal way to stop `run` or a watch. Any other command's work is incomplete.
+  const isEndless = command.name === "run" || command.isWatching === true;
+  const exitCodeOnSignal = isEndless ? EXIT_CODES.success : EXIT_CODES.notInSync;
   shutdown.listenForSignals(exitCodeOnSignal, EXIT_CODES.requestFailed);
+  if (command.isWatching === true) shutdown.listenForClosedPipe(process.stdout, exitCodeOnSignal);
   // The clock's timers do not keep the process alive, so this one does while a command runs.
   using _ = setInterval(() => undefined, 60_000);
   const stopOverrunTimer = watchForOverrun(command, {

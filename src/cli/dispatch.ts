@@ -150,7 +150,10 @@ const HANDLERS: {
       : suspendOrResume(invocation),
   retry: async (each) => (await import("./commands/restart.ts")).runRetry(each),
   rollback: async (each) => (await import("./commands/rollback/command.ts")).rollBackStack(each),
-  status: async (each) => (await import("./commands/status.ts")).showStatus(each),
+  status: async (invocation) =>
+    invocation.command.isWatching === true
+      ? (await import("./commands/status-watch.ts")).watchCluster(invocation)
+      : (await import("./commands/status.ts")).showStatus(invocation),
   suspend: suspendOrResume,
   switch: async (each) => (await import("./commands/switch/command.ts")).switchStacks(each),
   sync: async (each) => (await import("./commands/sync/command.ts")).syncStacks(each),

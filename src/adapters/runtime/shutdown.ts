@@ -30,6 +30,14 @@ export class Shutdown {
     }
   }
 
+  /** Starts a shutdown when a write finds that the reader, such as `head`, has left. */
+  listenForClosedPipe(stream: NodeJS.EventEmitter, exitCode: number): void {
+    stream.on("error", (error: NodeJS.ErrnoException) => {
+      if (error.code !== "EPIPE") throw error;
+      this.start(exitCode);
+    });
+  }
+
   /**
    * The forced exit does not wait for pending requests. That is safe, because all state is in the
    * cluster and the repository, and the Lease expires.

@@ -20,6 +20,8 @@ export interface CommandOptions {
   /** Path of the configuration file, relative to the working directory. */
   readonly config: string;
   readonly output: Output;
+  /** `status --watch`. It runs until it is stopped, and each of its JSON documents is one line. */
+  readonly isWatching?: boolean;
   readonly logFormat?: "text" | "json";
   /** From `findTypedFlags`, for error messages. */
   readonly typedFlags?: readonly string[];

@@ -117,7 +117,18 @@ export const COMMANDS = {
         ("text" as const),
     }),
   },
-  status: { ...ON_STACK, description: "show the state of each stack" },
+  status: {
+    ...ON_STACK,
+    description: "show the state of each stack, or list the stacks with their versions",
+    options: [
+      ["--list", "print one line for each stack, with its state, commit and versions"],
+      ["-w, --watch", "print that list and follow it until Ctrl-C; reads every 2 to 5 seconds"],
+    ],
+    read: (line) => ({
+      ...(line.has("list") && { isList: true }),
+      ...(line.has("watch") && { isWatching: true }),
+    }),
+  },
   wait: {
     ...ON_STACK,
     description: "wait until a commit or a descendant of it is rolled out",

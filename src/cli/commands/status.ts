@@ -18,7 +18,9 @@ import type { OpenedStack } from "../context/command-context.ts";
 import type { CommandRun, Invocation, InvocationOf } from "../invocation/invocation.ts";
 import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
+import { listRows, tabulate } from "../status/list.ts";
 import { renderStatusOrOverview } from "../status/overview.ts";
+import { paintLines } from "../terminal/line.ts";
 
 const NO_STATUS_HINT =
   "no agent has stored a status yet: start one with lockstep install or lockstep run, or check its pod and log\n";
@@ -74,6 +76,9 @@ export function printStatuses(
   // status.
   const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
   showDocument(command, { stacks }, context, (document, view) => {
+    if (command.isList === true) {
+      return paintLines(tabulate(listRows({ stacks, offNames })), view.palette) + hint;
+    }
     const text = renderStatusOrOverview(document, view, command.stack, awaited);
     return text + hint + suggestExplain(stacks, command.stack);
   });

@@ -171,6 +171,8 @@ export interface CommandContext {
   readonly redirectLog: (print: (line: string) => void) => () => void;
   readonly stdout: (text: string) => void;
   readonly stderr: Screen;
+  /** The size of the window, if stdout is a terminal that can redraw lines. */
+  readonly window?: Pick<Screen, "columns" | "rows"> | undefined;
   /** The palette for stdout. */
   readonly palette: Palette;
   readonly now: () => number;

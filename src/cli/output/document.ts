@@ -18,6 +18,6 @@ export function showDocument<Document extends object>(
  * One JSON document for stdout. Invisible and control characters are escaped, so that they stay in
  * the data but cannot affect a terminal.
  */
-export function renderJson(document: object): string {
-  return `${escapeInvisibleInJson(JSON.stringify(document, null, 2))}\n`;
+export function renderJson(document: object, isOneLine = false): string {
+  return `${escapeInvisibleInJson(JSON.stringify(document, null, isOneLine ? 0 : 2))}\n`;
 }

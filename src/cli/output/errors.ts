@@ -15,12 +15,12 @@ import { EXIT_CODES } from "./exit-code.ts";
  * @returns the exit code.
  */
 export function showValidationErrors(
-  { output, typedFlags }: Pick<CommandOptions, "output" | "typedFlags">,
+  { isWatching, output, typedFlags }: Pick<CommandOptions, "isWatching" | "output" | "typedFlags">,
   problems: readonly Problem[],
   context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
   const typed = problems.map((each) => asTyped(each, typedFlags));
-  if (output === "json") context.stdout(renderJson({ stacks: [], problems }));
+  if (output === "json") context.stdout(renderJson({ stacks: [], problems }, isWatching));
   else context.stderr.write(renderValidationErrors(typed, context.stderr.palette));
   return EXIT_CODES.invalidInput;
 }
@@ -38,12 +38,16 @@ export function renderValidationErrors(problems: readonly Problem[], palette: Pa
  * @returns the exit code.
  */
 export function showApiError(
-  { name = "", output }: Pick<CommandOptions, "output"> & { readonly name?: string },
+  {
+    isWatching,
+    name = "",
+    output,
+  }: Pick<CommandOptions, "isWatching" | "output"> & { readonly name?: string },
   error: ErrorStatus,
   context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
   // `refusals` is the JSON field for API, Git and forge errors.
-  if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
+  if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }, isWatching));
   const permissionAdvice = ON_CALL_COMMANDS.includes(name)
     ? describeOnCallDenial(error.message)
     : undefined;

@@ -17,7 +17,8 @@ interface StreamOptions {
   readonly createLog: (options: LogOptions, known: KnownCredentials) => LogPort;
 }
 
-interface Streams extends Pick<CommandContext, "log" | "redirectLog" | "stdout" | "stderr"> {
+interface Streams
+  extends Pick<CommandContext, "log" | "redirectLog" | "stdout" | "stderr" | "window"> {
   /** Not started yet. It draws only if people can see it. */
   readonly spinner: Spinner;
 }
@@ -58,6 +59,10 @@ export function openStreams(
     log,
     stdout: FILE_COMMANDS.has(name) ? writeResult : (text) => writeResult(mask.apply(text)),
     stderr: format === "json" ? openLogScreen(log) : maskScreen(textScreen, mask),
+    window:
+      host.stdout.isTTY && environment.term !== "dumb"
+        ? openScreen(host.stdout, environment)
+        : undefined,
     redirectLog(print) {
       const previous = writeLog;
       if (format !== "json") writeLog = print;

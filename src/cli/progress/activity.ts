@@ -49,9 +49,8 @@ export function findActivity(
   foundStacks: ReadonlySet<string>,
 ): (() => string) | undefined {
   const activity = ACTIVITIES[command.name];
-  if (activity === undefined || (command.name === "fleet" && command.port !== undefined)) {
-    return undefined;
-  }
+  const isServing = command.name === "fleet" && command.port !== undefined;
+  if (activity === undefined || isServing || command.isWatching === true) return undefined;
   return () =>
     foundStacks.size > 1 ? `${activity}: ${countText(foundStacks.size, "stack")} found` : activity;
 }

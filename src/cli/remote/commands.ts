@@ -8,6 +8,7 @@ import { showOutcome } from "../commands/restart.ts";
 import { endNeedlessRollbacks } from "../commands/resume-needless.ts";
 import { confirmResume } from "../commands/resume-question.ts";
 import { printStatuses } from "../commands/status.ts";
+import { watchStatuses } from "../commands/status-watch.ts";
 import { renderSuspension } from "../commands/suspend.ts";
 import { printAllSuspensions, type StackSuspension } from "../commands/suspend-all.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -83,10 +84,15 @@ async function handle<Name extends RemoteName>(name: Name, run: RemoteRun<Name>)
 async function showStatus(run: RemoteRun<"status">): Promise<number> {
   const { agent, command, context } = run;
   const { stack, namespace } = command;
+  if (command.isWatching === true) {
+    return watchStatuses(run, agent.client.clock, async (signal) =>
+      agent.query("status", { stack, namespace }, signal),
+    );
+  }
   const answer = await agent.query("status", { stack, namespace });
   if (!answer.ok) return showValidationErrors(command, answer.problems, context);
   const exitCode = printStatuses(answer.value, run);
-  if (command.output === "text") {
+  if (command.output === "text" && command.isList !== true) {
     context.stderr.write(renderLogLinks(answer.value.stacks, agent.url));
   }
   return exitCode;

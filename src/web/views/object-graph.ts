@@ -5,6 +5,7 @@ import { mayDeclareVersion } from "../../core/model/object/kind-family.ts";
 import { kindKey, parseObjectId } from "../../core/model/object/object-id.ts";
 import { explainBlocker, explainHeld } from "../../core/report/messages/blockers.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
+import { describeChange } from "../../core/report/status/versions.ts";
 import { blockerLabel } from "../../core/rollout/stall-reasons.ts";
 import { SELF_BLOCKER_ORIGIN } from "../../core/rollout/verdict.ts";
 import { OTHER_TEAM } from "../../core/state/status/other-team.ts";
@@ -20,7 +21,6 @@ import { appearanceOf, type ObjectGroup } from "./appearance.ts";
 import { addPods } from "./pod-graph.ts";
 import { graphPath } from "./route.ts";
 import { findRelations, gateOf } from "./stack-relations.ts";
-import { describeChange } from "./workloads.ts";
 
 /** A stack's objects, with those of other stacks that they depend on or that depend on them. */
 export function renderObjectGraph(

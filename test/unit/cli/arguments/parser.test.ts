@@ -272,7 +272,7 @@ const HELP = `Usage: lockstep [options] [command]
 Syncs a Kubernetes cluster with a Git repository, in dependency order.
 
 Every day:
-  status [stack]               show the state of each stack
+  status [options] [stack]     show the state of each stack, or list the stacks with their versions
   plan [options] [target]      show what a sync would do, without writing anything
   sync [options] [target]      sync once and wait until every object is ready or cannot progress
   fetch [stack]                make the agent at --server fetch now, without approving anything

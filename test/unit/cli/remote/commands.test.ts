@@ -3,7 +3,7 @@ import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
 import { runCommand } from "../../../../src/cli/dispatch.ts";
 import { renderLogLinks } from "../../../../src/cli/remote/links.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { ServerError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { approveCommand } from "../../../../src/core/report/messages/incidents.ts";
 import { describeAction, parseActions } from "../../../../src/core/state/status/actions.ts";
 import { application, runArgoParent } from "../../../support/agent/argocd-parent.ts";
@@ -86,6 +86,21 @@ test("plan shows what an approval would apply, and approves nothing", async () =
     "",
   ]);
   expect((await run("plan payroll")).stderr).toContain("unknown stack payroll");
+});
+
+test("status --watch follows the team's stacks, and outlasts an agent that is away", async () => {
+  const { agent, interrupt, run } = await openTerminal({});
+  let replies = 0;
+  const watching = run("status --watch", async () => {
+    replies += 1;
+    if (replies === 2) throw new ServerError("unreachable", "the agent is away");
+    if (replies === 3) interrupt.abort();
+  });
+  await tickUntil(agent, interrupt.signal);
+  const { code, stdout, stderr } = await watching;
+  expect(stdout.match(/^\S+/gm)).toEqual(["STACK", "db", "web"]);
+  expect(stderr).toContain("the agent is away");
+  expect(code).toBe(0);
 });
 
 test("graph shows what depends on what, among the team's stacks", async () => {

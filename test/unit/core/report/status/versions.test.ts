@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { listVersions } from "../../../../src/web/views/workloads.ts";
-import { objectStatus, stackStatus } from "../../../support/documents/status-builder.ts";
-import { pageStack } from "../../../support/web/page-builder.ts";
+import { listVersions } from "../../../../../src/core/report/status/versions.ts";
+import { objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
+import { pageStack } from "../../../../support/web/page-builder.ts";
 
 test("workloads with different versions are named, the failing one first", () => {
   const objects = [
