@@ -88,7 +88,7 @@ test.each([
   ["openapi: { path: 'HTTPS:/files.example/p' }", "the URL is invalid"],
   [`transformers: [${JSON.stringify(PATCH)}]`, "is not pinned"],
   ["transformers: [plugins]", "is not pinned"],
-  ["helmCharts: [{ name: a, releaseName: --debug }]", "invalid chart or release name"],
+  ["helmCharts: [{ name: a, releaseName: --debug }]", "invalid chart or Helm release name"],
   ["helmCharts: [{ name: a }]\nhelmGlobals: { chartHome: /other }", "leaves the repository"],
   ["helmCharts: [{ name: a }]\nhelmGlobals: { configHome: . }", "configHome is not supported"],
 ])("%s is rejected before any program starts", async (kustomization, reason) => {

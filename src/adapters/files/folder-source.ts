@@ -339,7 +339,7 @@ export function openFolderAsCommit(
   }
   async function folderAt(commit: string): Promise<FolderSource> {
     if (commit === (await findTip())) return folder;
-    throw new SourceError("lost-commit", `${root}: a folder has no earlier revisions`);
+    throw new SourceError("lost-commit", `${root}: a folder has no earlier commits`);
   }
   return {
     findTip,

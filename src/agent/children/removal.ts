@@ -168,7 +168,9 @@ async function release(ref: ObjectRef, setup: StackSetup, successor?: "none"): P
     successor,
     belongsToStack: (live) => isMember(live, rules),
   });
-  if (outcome === "refused") throw new ClusterError("invalid", `cannot release ${id}: ${message}`);
+  if (outcome === "refused") {
+    throw new ClusterError("invalid", `cannot stop managing ${id}: ${message}`);
+  }
   if (outcome !== "released") return;
   ports.log.info(`${id} stays in the cluster, and is no longer managed`, {
     ...NOTICE,

@@ -329,7 +329,7 @@ export class HelmRecorder {
     this.#manualChange = { id: idOf(rollout), what: sentences.join(". ") };
     const ageMs = ports.clock.now() - Date.parse(createdAt(record.secret));
     if (isUnfinished(record) && ageMs < HELM_TIMEOUT_MS) {
-      throw new ClusterError("conflict", `Helm's revision ${record.number} is ${record.status}`);
+      throw new ClusterError("conflict", `Helm revision ${record.number} is ${record.status}`);
     }
     this.#awaitsRevert = hasDrift(plan) && this.#isAfterRollout(record, 0);
     return this.#awaitsRevert;
@@ -434,7 +434,7 @@ function describeManualChange(record: ReleaseSecret): string {
   const isRollback = textAt(release, "info", "description")?.startsWith("Rollback") === true;
   const upgrade = record.status.startsWith("uninstall") ? "uninstall" : "upgrade";
   const command = isRollback || record.status === "pending-rollback" ? "rollback" : upgrade;
-  return `helm ${command} was run outside Git (revision ${record.number} in helm history), and its changes are drift`;
+  return `helm ${command} was run outside Git (Helm revision ${record.number} in helm history), and its changes are drift`;
 }
 
 function explain(error: Error): string {

@@ -183,7 +183,7 @@ export class HealthChecks {
       return undefined;
     }
     if (stacks.current.withDependencies([awaited]).some((each) => each.name === config.name)) {
-      const message = "it depends on this stack; remove the check or its dependsOn";
+      const message = "it depends on this stack; remove the health check or its dependsOn";
       return { target, message, isProgressing: false };
     }
     const edge = { kind: "dependsOn", to: awaited } as const;

@@ -157,7 +157,7 @@ export class HistoryCheck {
     if (rewrite === "unproven") return;
     const { config, ports } = this.#setup;
     ports.log.warn(
-      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITE_DESCRIPTIONS[rewrite]}`,
+      `commit ${shortCommit(commit)} is not a descendant of the previous commit ${shortCommit(recordedRevision)}: ${REWRITE_DESCRIPTIONS[rewrite]}`,
       { stack: config.name, commit, before: recordedRevision },
     );
   }
@@ -194,7 +194,7 @@ const REWRITE_DESCRIPTIONS = {
   reset: "the branch was reset to an earlier commit",
   replaced: "the branch's history was rewritten",
   older: "it is not newer, so the branch was reset or its history was rewritten",
-  lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
+  lost: "the previous commit is not in the repository; the history was rewritten or this is a different repository",
 };
 
 /** `unproven` may be a rewrite, but is no reason for a warning. */

@@ -350,7 +350,8 @@ export const COMMANDS = {
     }),
   },
   disown: {
-    description: "remove the owner references that Wave added to a Secret or ConfigMap",
+    description:
+      "remove the owner references that the Wave controller added to a Secret or ConfigMap",
     argument: SECRET_ID,
     options: [["--dry-run", "only show which owner references would be removed"]],
     read: (line) => ({ ...readId(line), isDryRun: line.has("dryRun") }),

@@ -283,7 +283,7 @@ function headlineOf(
   if (hasStackError({ refusals })) {
     return `drift is unknown because ${explainFailedRequests(refusals)}`;
   }
-  if (revision === "") return "no active revision yet";
+  if (revision === "") return "no active commit yet";
   if (edited.length + refused.length === 0) {
     return `nothing to adopt, there is no drift from ${shortCommit(revision)}`;
   }

@@ -111,7 +111,7 @@ function headlineOf(stack: StackDifferences, currentCount: number): string {
   if (hasStackError(stack) && (stack.stored === undefined || isStale(stack))) {
     return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
   }
-  if (revision === "") return "no active revision yet";
+  if (revision === "") return "no active commit yet";
   const commit = shortCommit(revision);
   const rejectedSuffix = isTipRejected(stack) ? "; the latest commit is not applied" : "";
   const suspendedSuffix = suspended === undefined ? "" : "; suspended, nothing is written";

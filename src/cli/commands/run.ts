@@ -209,7 +209,7 @@ function logAddresses(config: AgentConfig, { log }: CommandContext): void {
   log.info(`status page at ${urlOfListener(config.agent.page)}`);
   const { hooks } = config.agent;
   if (hooks !== undefined) {
-    log.info(`listening for webhooks at ${urlOfListener(hooks.listen)}/hooks/git`);
+    log.info(`listening for Git webhooks at ${urlOfListener(hooks.listen)}/hooks/git`);
   }
 }
 

@@ -53,7 +53,7 @@ export async function resolveId(
   const resource = findResource(parsedId, await (await context.inspect(config)).listResources());
   if (!resource.ok) return resource;
   if (resource.value === undefined && parseObjectId(text) === undefined) {
-    const what = "the cluster has no such resource type";
+    const what = "the cluster has no such kind";
     return invalid(text, what, "a name listed by kubectl api-resources");
   }
   const { group, kind } = resource.value ?? parsedId;

@@ -220,8 +220,9 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   },
   {
     key: "lockstep.dev/released",
-    on: "a released object, only in `managedFields`",
-    meaning: "Records that the object was [released](../guides/releasing-objects.md).",
+    on: "an object that is no longer managed, only in `managedFields`",
+    meaning:
+      "Records that Lockstep has [stopped managing the object](../guides/releasing-objects.md).",
   },
   {
     key: "lockstep.dev/before-switch",
@@ -284,12 +285,12 @@ export const FOREIGN_ANNOTATIONS: readonly { readonly keys: string; readonly mea
   },
   {
     keys: "argocd.argoproj.io/sync-wave",
-    meaning: `The object [waits](${ORDER}) for those of lower waves.`,
+    meaning: `The object [waits](${ORDER}) for those of lower sync waves.`,
   },
   {
     keys: "argocd.argoproj.io/ignore-healthcheck",
     meaning:
-      "With `true`, the object counts as ready once it is applied. Later waves and hooks still wait for it.",
+      "With `true`, the object counts as ready once it is applied. Later sync waves and hooks still wait for it.",
   },
   {
     keys: "argocd.argoproj.io/ignore-differences",

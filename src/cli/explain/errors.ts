@@ -91,7 +91,7 @@ const AGENT_ERRORS: Readonly<Record<AgentErrorCode, ErrorText>> = {
   "held-by-parent": ["A child waits for a commit that its parent has not read, or cannot pass on."],
   "lost-race": ["Every push was rejected, because another client had pushed first."],
   "push-refused": [
-    "A hook or a protection rule of the Git server refused the push.",
+    "A pre-receive hook or a protection rule of the Git server refused the push.",
     "Let the agent push to that branch.",
   ],
   "no-signature": [

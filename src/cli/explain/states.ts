@@ -54,11 +54,11 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   },
   HealthIgnored: {
     cause: "It is not ready, and has `argocd.argoproj.io/ignore-healthcheck`.",
-    nextStep: "It counts as ready. Later waves and hooks still wait for it.",
+    nextStep: "It counts as ready. Later sync waves and hooks still wait for it.",
   },
   Suspended: {
     cause: "Its health script reports `Suspended`.",
-    nextStep: "It never stalls. Resume it if a later wave or hook waits for it.",
+    nextStep: "It never stalls. Resume it if a later sync wave or hook waits for it.",
   },
   Waiting: {
     cause:
@@ -88,7 +88,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
   },
   Deadlock: {
     cause:
-      "Held objects wait for each other, a `lockstep` target loses its version, or a webhook rejects its own repair. `plan --ref` shows it, and `sync` ends.",
+      "Held objects wait for each other, a `lockstep` target loses its version, or an admission webhook rejects its own repair. `plan --ref` shows it, and `sync` ends.",
     nextStep: "Make the change that the message names; waiting will not help.",
   },
   ActionRequired: {
@@ -118,7 +118,7 @@ export const CONDITION_TEXTS: Readonly<Record<ConditionType, CodeText>> = {
     nextStep: "Run `lockstep switch`. Do not delete the application in that tool.",
   },
   Unmarked: {
-    cause: "A webhook removes Lockstep's labels, so the object cannot be pruned.",
+    cause: "An admission webhook removes Lockstep's labels, so the object cannot be pruned.",
     nextStep: "Let the webhook keep them, or delete the object yourself when it leaves Git.",
   },
   Hook: {

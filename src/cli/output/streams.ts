@@ -35,9 +35,9 @@ export function openStreams(
   { host, environment, clock, known, createLog }: StreamOptions,
 ): Streams {
   const screen = openScreen(host.stderr, environment);
+  const canRedraw = host.stdout.isTTY && environment.term !== "dumb";
   // A pager at the end of stdout's pipe would draw on the same terminal.
-  const canSpin =
-    screen.isTerminal && host.stdout.isTTY && environment.term !== "dumb" && logFormat !== "json";
+  const canSpin = screen.isTerminal && canRedraw && logFormat !== "json";
   const spinner = new Spinner(canSpin ? screen : { ...screen, write: () => undefined }, clock);
   const write = spinner.share((text) => screen.write(text));
   const writeResult = spinner.share((text) => void host.stdout.write(text));
@@ -59,10 +59,7 @@ export function openStreams(
     log,
     stdout: FILE_COMMANDS.has(name) ? writeResult : (text) => writeResult(mask.apply(text)),
     stderr: format === "json" ? openLogScreen(log) : maskScreen(textScreen, mask),
-    window:
-      host.stdout.isTTY && environment.term !== "dumb"
-        ? openScreen(host.stdout, environment)
-        : undefined,
+    window: canRedraw ? openScreen(host.stdout, environment) : undefined,
     redirectLog(print) {
       const previous = writeLog;
       if (format !== "json") writeLog = print;

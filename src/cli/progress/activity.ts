@@ -24,7 +24,7 @@ const ACTIVITIES: Readonly<
   login: "Waiting for the login",
   logout: "Logging out",
   plan: "Comparing the cluster with Git",
-  release: "Working on the release of the objects",
+  release: "Ending the management of the objects",
   restart: "Requesting the restart",
   restore: "Restoring the backup",
   resume: "Resuming",

@@ -377,7 +377,7 @@ function checkLines({ previous, next, name }: StatusTransition): readonly Progre
   const results = (next.checks ?? []).filter(({ state }) => state !== "waiting");
   return findNew(results, previous?.checks, (each) => `${each.name} ${each.state}`).map((each) => ({
     level: each.state === "failed" ? "warn" : "info",
-    text: `check: ${explainCheck(each, name)}`,
+    text: `metric check: ${explainCheck(each, name)}`,
   }));
 }
 

@@ -97,7 +97,7 @@ function listPromotions({ promotion, versionPromotion }: StackStatus): readonly 
 
 function listChecks({ checks = [] }: StackStatus, name: ObjectNamer): readonly Line[] {
   return checks.map((each) =>
-    findingLine("check", explainCheck(each, name), CHECK_STATES[each.state].tone),
+    findingLine("metric check", explainCheck(each, name), CHECK_STATES[each.state].tone),
   );
 }
 

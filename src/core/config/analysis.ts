@@ -51,7 +51,7 @@ export function warnAboutChecks(
     ];
     return problems.map((problem) => ({
       where: `stack ${stack.name}`,
-      what: `the check ${check.name} cannot run, because ${problem}`,
+      what: `the metric check ${check.name} cannot run, because ${problem}`,
     }));
   });
 }

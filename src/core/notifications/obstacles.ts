@@ -168,7 +168,9 @@ function findRolloutObstacles(
     })),
     ...checks
       .filter(({ holds, state }) => holds === true && ["failed", "unknown"].includes(state))
-      .map(({ name, message }) => ({ text: `the check ${name} has not passed: ${message}` })),
+      .map(({ name, message }) => ({
+        text: `the metric check ${name} has not passed: ${message}`,
+      })),
   ];
 }
 

@@ -117,8 +117,8 @@ export const REASONS = {
   NotStable: {
     label: "must stay up",
     cause:
-      "The dependency is ready, but has not yet stayed up for `stableFor` with its checks passing.",
-    nextStep: "Wait, or see the checks in the status.",
+      "The dependency is ready, but has not yet stayed up for `stableFor` with its metric checks passing.",
+    nextStep: "Wait, or see the metric checks in the status.",
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: true,
@@ -394,7 +394,7 @@ export const REASONS = {
   RemovesFields: {
     label: "would lose fields",
     cause:
-      "The CRD in Git lacks fields that its resources may use, so their values would be dropped.",
+      "The CRD in Git lacks fields that its custom resources may use, so their values would be dropped.",
     nextStep: "Keep the fields in the CRD, or confirm with `--confirm-prune`.",
     endsBy: "user",
     failsPreview: "never",

@@ -21,9 +21,10 @@ const IMAGE_PULL: StallReason = {
 /** The common reasons for a stall. Most come from Kubernetes, which has more. */
 export const STALL_REASONS: Readonly<Record<string, StallReason>> = {
   [CHECK_FAILED]: {
-    label: "fails a check",
-    cause: "The workload is stalled, because a check of `gates.analysis` failed.",
-    nextStep: "Push a fix of the release or of the check. `lockstep check` runs each check once.",
+    label: "fails a metric check",
+    cause: "The workload is stalled, because a metric check of `gates.analysis` failed.",
+    nextStep:
+      "Push a fix of the release or of the metric check. `lockstep check` runs each one once.",
   },
   CrashLoop: { ...CRASH, cause: "Its containers keep crashing after they were ready." },
   CrashLoopBackOff: { ...CRASH, cause: "A container of a new pod keeps exiting." },

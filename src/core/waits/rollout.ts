@@ -162,7 +162,7 @@ function pointAtCause(status: StackStatus, object: ObjectStatus | undefined): st
   const check = findFailedCheck(status) ?? findHoldingCheck(status);
   // Without the value, which would change the status of every dependent at each run.
   if (check !== undefined) {
-    return ` because its check ${check.name} ${CHECK_STATES[check.state].words}`;
+    return ` because its metric check ${check.name} ${CHECK_STATES[check.state].words}`;
   }
   if (object?.phase === "Stalled") {
     return ` because ${nameFailure(object, createObjectNamer(status))}`;

@@ -52,11 +52,11 @@ function renderNoObjects({ status, source, lastPassAt, isManual }: PageStack): P
     );
   }
   if (status.window !== undefined && status.revision === "") {
-    return emptyNote("No active revision yet", "The first rollout begins when the window opens.");
+    return emptyNote("No active commit yet", "The first rollout begins when the window opens.");
   }
   if (status.revision === "") {
     return emptyNote(
-      "No active revision yet",
+      "No active commit yet",
       status.tip === ""
         ? `No commit of ${describeRef(source)} of ${source.url} has been read yet.`
         : "The latest commit is not applied because of the errors above.",

@@ -178,7 +178,7 @@ function renderStackRow(
           ),
         isFailing && renderStalled(stack),
         renderObjects(traced, stack, visible),
-        checks.slice(0, LINES_MAX).map((each) => fact("Check", explainCheck(each, nameOf))),
+        checks.slice(0, LINES_MAX).map((each) => fact("Metric check", explainCheck(each, nameOf))),
         deadlines.map(({ at, kind }) => fact(DEADLINE_LABELS[kind], timeLeft(at))),
         promotion &&
           (isMoving || promotion.kind !== "behind") &&

@@ -84,7 +84,7 @@ const STEP_TEXTS: Readonly<Record<PassStepRecord["done"], string>> = {
   changed: "changed",
   reverted: "reverted",
   answered: "revert request processed",
-  released: "fields released to its autoscaler or an ignore rule",
+  released: "fields left to its autoscaler or an ignore rule",
   restarted: "restarted because a Secret or ConfigMap changed",
   noted: "Secret and ConfigMap digests recorded",
   deleted: "deletion requested",

@@ -130,7 +130,7 @@ export function deadlockMessages(
       conditions.flatMap(({ message, type }) => (type === "Deadlock" ? [{ ref, message }] : [])),
     ),
     ...orphans
-      .filter(({ reason }) => reason.includes("these objects block each other"))
+      .filter(({ reason }) => reason.includes("these objects wait for each other"))
       .map(({ reason, ref }) => ({ ref, message: reason.replace(/^.*?; /, "") })),
   ];
   return new Map(

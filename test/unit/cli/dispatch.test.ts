@@ -51,7 +51,7 @@ test.each([
   ["blame nonsense", "invalid object ID; expected Kind[.group]/"],
   ["blame Deployment.apps/shop/nope", "not found in the cluster or in Git"],
   ["blame Gadget.example.org/shop/nope", "not found in the cluster or in Git"],
-  ["blame deplo/shop/web", "has no such resource type"],
+  ["blame deplo/shop/web", "has no such kind"],
   ["blame deploy/shop/web -n other", "is not in the namespace other"],
   ["consumers nonsense", NOT_SECRET_OR_CONFIG_MAP],
   ["consumers Deployment.apps/shop/web", NOT_SECRET_OR_CONFIG_MAP],

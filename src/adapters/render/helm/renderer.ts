@@ -64,8 +64,9 @@ async function prepare(
 ): Promise<RenderJob> {
   const where = published === undefined ? chartPath : PUBLISHED_CHART_FOLDER;
   if (context.helm.needsReleaseName === true) {
-    const what = "the stack was renamed, and a new release name would replace the chart's objects";
-    const expected = "helm.releaseName, set to the name of the installed release";
+    const what =
+      "the stack was renamed, and a new Helm release name would replace the chart's objects";
+    const expected = "helm.releaseName, set to the name of the installed Helm release";
     throw new RenderError({ where, what, expected });
   }
   const tree = new CommitFileSystem(await context.entries(), context.source);

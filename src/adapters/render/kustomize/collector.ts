@@ -329,7 +329,7 @@ export class Collector {
       (each) => !CHART_NAME.test(each),
     );
     if (invalidName !== undefined) {
-      const what = `invalid chart or release name ${JSON.stringify(invalidName)}`;
+      const what = `invalid chart or Helm release name ${JSON.stringify(invalidName)}`;
       throw new RenderError({ where, what, expected: "a name that starts with a letter or digit" });
     }
     // Helm would load plugins from `configHome`, which would let a commit run code.

@@ -96,7 +96,7 @@ export function warnOfDroppedObjects(
   if (names.length === 0) return [];
   const list =
     names.slice(0, LISTED_NAMES_MAX).join(", ") + (names.length > LISTED_NAMES_MAX ? ", …" : "");
-  const what = `Helm's last revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
+  const what = `the last Helm revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
   return [{ where: "take-over", what }];
 }
 

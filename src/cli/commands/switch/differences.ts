@@ -166,7 +166,7 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   {
     code: "NotificationsStop",
     what: "The old tool's alerts, subscriptions and receivers stop",
-    before: "It sends notifications, and receives webhooks",
+    before: "It sends notifications, and receives Git webhooks",
     instead: "set `notifications` and `agent.hooks`",
     applies: (application) =>
       hasWarning(application, "Notifications") || usesAddon(application, ARGO_CD_ADDONS[0].prefix),
@@ -313,10 +313,10 @@ export const DIFFERENCES: readonly (Row & { readonly applies: (to: Application) 
   },
   {
     code: "DependentsWait",
-    what: "A change waits until those of its `dependsOn` or earlier wave have rolled out",
+    what: "A change waits until those of its `dependsOn` or earlier sync wave have rolled out",
     before:
       "It waits only with Flux's `wait` or `healthChecks`, or a health check for Applications",
-    instead: "remove the `dependsOn` entry or the wave",
+    instead: "remove the `dependsOn` entry or the sync wave",
     applies: ({ kind, dependencies }) =>
       dependencies.some(({ parent }) => kind === "Application" || parent?.tool?.skipsHealth),
   },

@@ -181,7 +181,10 @@ export class Session {
       if (family.length > 0) await this.#releaseFamily(root, family);
     }
     this.#requests.add(RELEASED);
-    context.log.info(`released the objects of ${countText(loaded.stacks.length, "stack")}`, NOTICE);
+    context.log.info(
+      `stopped managing the objects of ${countText(loaded.stacks.length, "stack")}`,
+      NOTICE,
+    );
   }
 
   async #releaseFamily(root: StackConfig, family: readonly StackConfig[]): Promise<void> {

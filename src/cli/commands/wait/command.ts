@@ -194,7 +194,7 @@ function describeSuccess(status: StackStatus, nowMs: number): string {
   const offSuffix =
     offCount === 0 ? "" : `, except for ${countText(offCount, "object")} in mode off`;
   const revision = shortCommit(status.revision);
-  return `is rolled out (active revision ${revision})${offSuffix}${statusAgeText(status, nowMs)}`;
+  return `is rolled out (active commit ${revision})${offSuffix}${statusAgeText(status, nowMs)}`;
 }
 
 /** @param hasCommit Whether the stack has reached the commit; `undefined` if Git did not answer. */
@@ -235,14 +235,14 @@ function describeHold(status: StackStatus, hasCommit: boolean, hasFailed: boolea
   }
   if (hasCommit) return describeUnfinished(status, hasFailed);
   return status.revision === ""
-    ? "is not rolled out: the stack has no active revision"
-    : `is not rolled out: it was not found in the history of the active revision ${shortCommit(status.revision)}`;
+    ? "is not rolled out: the stack has no active commit"
+    : `is not rolled out: it was not found in the history of the active commit ${shortCommit(status.revision)}`;
 }
 
 function describeUnfinished(status: StackStatus, hasFailed: boolean): string {
   const check = findFailedCheck(status) ?? findHoldingCheck(status);
   if (check !== undefined) {
-    return `is not rolled out: the check ${explainCheck(check, createObjectNamer(status))}`;
+    return `is not rolled out: the metric check ${explainCheck(check, createObjectNamer(status))}`;
   }
   const text = hasFailed ? "failed to roll out" : "did not finish rolling out in time";
   return status.suspects ? `${text}: it is stalled at ${nameCandidates(status.suspects)}` : text;

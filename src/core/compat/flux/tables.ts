@@ -188,7 +188,7 @@ const HELM_RELEASE: FieldTable = {
     "spec.upgrade.remediation",
     "remediateLastFailure retries",
     honoured(
-      "`onFailure.rollback`, if Flux would leave the release rolled back, even after a migration; the upgrade is not tried again",
+      "`onFailure.rollback`, if Flux would leave the Helm release rolled back, even after a migration; the upgrade is not tried again",
     ),
   ),
   "spec.upgrade.remediation.ignoreTestFailures": TEST_OPTION,
@@ -196,7 +196,7 @@ const HELM_RELEASE: FieldTable = {
   "spec.upgrade.strategy.name": honoured("`RetryOnFailure` turns the remediation off"),
   "spec.upgrade.strategy.retryInterval": NO_EFFECT,
   "spec.upgrade.force": NO_EFFECT,
-  "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
+  "spec.upgrade.preserveValues": unsupported("the values of earlier Helm revisions are not in Git"),
   "spec.values": honoured("`helm.values`"),
   "spec.valuesFrom": honoured("`helm.valuesFrom`"),
   ...onlyInOlderVersions({

@@ -57,12 +57,14 @@ export const clusterConfig = section({
 
 const webhooks = section({
   listen: listenAddress(DEFAULTS.webhooks).describe(
-    "Address for webhooks. Opened only if `agent.hooks` is set.",
+    "Address for Git webhooks. Opened only if `agent.hooks` is set.",
   ),
   secretFile: plainString
     .optional()
-    .describe("File with the webhook secret. Set this or `secretEnv`."),
-  secretEnv: plainString.optional().describe("Environment variable with the webhook secret."),
+    .describe("File with the secret of the Git webhook. Set this or `secretEnv`."),
+  secretEnv: plainString
+    .optional()
+    .describe("Environment variable with the secret of the Git webhook."),
 });
 
 const oidc = section({

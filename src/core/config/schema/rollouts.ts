@@ -31,7 +31,7 @@ export const onFailureConfig = section({
   within: text(checkDuration("0s", "24h"))
     .optional()
     .describe(
-      "How long after its end failing pods or a check can still fail a rollout, 0s (never) to 24h. 10m unless set or inherited.",
+      "How long after its end failing pods or a metric check can still fail a rollout, 0s (never) to 24h. 10m unless set or inherited.",
     ),
 });
 

@@ -141,14 +141,14 @@ const health = section({
     declared: text(checkFieldPath).describe("Field to use instead of `spec.version`."),
     running: text(checkFieldPath)
       .optional()
-      .describe("Field with the running version. If omitted, it is read from the resource's pods."),
+      .describe("Field with the running version. If omitted, it is read from the object's pods."),
     container: optionalString.describe(
       "Container whose image tag is a pod's version. Pods without it are ignored.",
     ),
     podLabel: text(STRING_CHECKS.labelKey)
       .optional()
       .describe(
-        "Pod label whose value is the resource's name. If omitted, owner references are followed.",
+        "Pod label whose value is the object's name. If omitted, owner references are followed.",
       ),
     podField: text(checkFieldPath)
       .optional()
@@ -238,7 +238,7 @@ const external = section({
     .array(text(STRING_CHECKS.externalHost))
     .default([])
     .describe(
-      "Hosts that may be polled for a version or asked by a check, as `host` or `host:port`.",
+      "Hosts that may be polled for a version or asked by a metric check, as `host` or `host:port`.",
     ),
   poll: text(checkDuration("1s", "1h"))
     .prefault("30s")
@@ -307,7 +307,7 @@ const secrets = section({
           .describe("Patterns of the fields that name a ConfigMap."),
         namespace: dnsLabel
           .optional()
-          .describe("Namespace of references that give none, if not the resource's own."),
+          .describe("Namespace of references that give none, if not the object's own."),
         annotation: optionalString.describe(
           "Counts only Secrets and ConfigMaps with this annotation, without a uid label.",
         ),
@@ -456,7 +456,7 @@ const stack = section({
     ),
     healthChecks: healthChecksConfig.optional(),
     stableFor: stableForConfig.describe(
-      "How long a changed workload must stay up, with its checks passing, before it has rolled out, 0s to 24h. 0s unless set or inherited.",
+      "How long a changed workload must stay up, with its metric checks passing, before it has rolled out, 0s to 24h. 0s unless set or inherited.",
     ),
     analysis: analysisConfig.optional(),
   }).prefault({}),

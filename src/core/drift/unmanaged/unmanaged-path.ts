@@ -86,8 +86,8 @@ function covers({ kind, path }: UnmanagedPath, pointer: string): boolean {
  */
 export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): string {
   return by === "ignore"
-    ? `released by a rule (${controllerOrRule})`
-    : `released: ${controllerOrRule} sets it`;
+    ? `unmanaged because of a rule (${controllerOrRule})`
+    : `unmanaged: ${controllerOrRule} sets it`;
 }
 
 /**

@@ -26,7 +26,7 @@ export interface PermanentWait {
 /** Lists the cycle, with the gate and origin of each wait, and suggests a fix in Git. */
 export function explainDeadlock(cycle: readonly PermanentWait[]): string {
   const text = formatCycle(cycle, describeWait);
-  return joinSentences([`these objects block each other: ${text}`, suggestFix(cycle)]);
+  return joinSentences([`these objects wait for each other: ${text}`, suggestFix(cycle)]);
 }
 
 function describeWait({ gate, origin }: PermanentWait): string {

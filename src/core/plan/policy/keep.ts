@@ -37,11 +37,11 @@ export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReas
   if (movingTo !== undefined) return { reason: `it is moving to stack ${movingTo}`, movingTo };
   // Deleting an object of Flux or Argo CD would uninstall an application.
   if (rules.tools?.owns(object) === true) {
-    const reason = "it belongs to Flux or Argo CD, so it is released instead";
+    const reason = "it belongs to Flux or Argo CD, so Lockstep stops managing it instead";
     return { reason, keptAs: "released" };
   }
   if (exclusion !== undefined) {
-    return { reason: `${exclusion}, so it is released instead`, keptAs: "released" };
+    return { reason: `${exclusion}, so Lockstep stops managing it instead`, keptAs: "released" };
   }
   const reason = explainNeed(object, snapshot);
   if (reason !== undefined) return { reason };

@@ -159,7 +159,7 @@ export function findCapacityDeadlock(
   const command = `kubectl delete ${kindKey(id).toLowerCase()} ${id.name} --namespace ${id.namespace}`;
   return {
     with: key,
-    message: `these objects block each other: ${objectKey(id)} stays until ${key} is ready, which needs its ${resource}; ${remedy}, or accept an outage and run: ${command}`,
+    message: `these objects wait for each other: ${objectKey(id)} stays until ${key} is ready, which needs its ${resource}; ${remedy}, or accept an outage and run: ${command}`,
   };
 }
 

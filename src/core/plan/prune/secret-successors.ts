@@ -61,7 +61,7 @@ export function explainHandover(
     ? context.states.get(producer)?.isPending !== true && isLiveRolledOut(manifest.id, context)
     : annotationOf(object, CERTIFICATE_SHIM.mark) !== undefined;
   if (isTakenOver) {
-    const reason = `${producer} has taken it over, so it is released instead`;
+    const reason = `${producer} has taken it over, so Lockstep stops managing it instead`;
     return withoutQueries({ reason, keptAs: "released" });
   }
   const obstacle = findObstacle(object, manifest);

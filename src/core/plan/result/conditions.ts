@@ -126,7 +126,7 @@ function strippedLabelConditions(item: ObjectState, decision: Decision): readonl
   const mayBeRestored = decision.step !== undefined || decision.drift.found.length > 0;
   if (mayBeRestored || labelOf(live, CONTROL_KEYS.partOf) !== undefined) return [];
   const message =
-    "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook";
+    "its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the admission webhook";
   return [{ type: "Unmarked", message }];
 }
 
@@ -260,14 +260,14 @@ function isRevertRequestFulfilled(item: ObjectState, { drift, step }: Decision):
 }
 
 function explainRevertOutcome(item: ObjectState, decision: Decision): string {
-  if (decision.isSkipped) return "deferred while the object is skipped";
+  if (decision.isSkipped) return "held while the object is skipped";
   if (decision.step !== undefined && !isBookkeeping(decision.step)) return "reverting now";
   if (decision.acknowledge !== undefined) return "there is no drift to revert";
   if (decision.blockers.length > 0) return "it waits for a dependency";
   const isUnknown = isRevertRequested(item) && item.lastApplied.kind !== "known";
   return isUnknown
     ? "the last applied state is unknown, so there is nothing to revert to"
-    : "deferred until the object can be updated";
+    : "held until the object can be updated";
 }
 
 const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver, version } =

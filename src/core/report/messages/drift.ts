@@ -170,7 +170,7 @@ function explainUnknown(drift: DriftStatus): string {
   if (isScaledToZero(drift)) {
     return "probably kubectl scale or an autoscaler: scaling to 0 leaves no trace in managedFields";
   }
-  return "only Lockstep owns the field: a webhook or server default changed it on admission, or ownership was reset";
+  return "only Lockstep owns the field: an admission webhook or server default changed it on admission, or ownership was reset";
 }
 
 /**
@@ -197,7 +197,7 @@ const PATHS_MAX = 5;
 /** Lists the paths that the sync stops managing; empty if there are none. */
 export function explainUnmanagedPaths({ releases = [] }: Pick<ObjectStatus, "releases">): string {
   if (releases.length === 0) return "";
-  return `${listText(releases.map(readablePath), PATHS_MAX)} released to other field managers`;
+  return `${listText(releases.map(readablePath), PATHS_MAX)} left to other field managers`;
 }
 
 /**

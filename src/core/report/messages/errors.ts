@@ -142,7 +142,7 @@ export function explainListForbidden(kinds: Iterable<string>): readonly Warning[
     ...sortedKinds.slice(0, LISTED_KINDS_MAX),
     ...(omittedCount > 0 ? [countText(omittedCount, "more kind")] : []),
   ];
-  const what = `cannot be listed (permission denied): objects of ${sortedKinds.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not block the pruning of their dependencies; grant the agent list and watch`;
+  const what = `cannot be listed (permission denied): objects of ${sortedKinds.length === 1 ? "this kind" : "these kinds"} are not pruned when removed from Git, and do not hold the pruning of their dependencies; grant the agent list and watch`;
   return [{ where: "cluster", what: `${listed.join(", ")} ${what}` }];
 }
 

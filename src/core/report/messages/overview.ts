@@ -92,7 +92,7 @@ function findPromotionFault({ promotion, versionPromotion }: StackStatus): strin
 
 function findObjectFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const check = findFailedCheck(stack);
-  if (check !== undefined) return `the check ${explainCheck(check, nameOf)}`;
+  if (check !== undefined) return `the metric check ${explainCheck(check, nameOf)}`;
   const unready = withoutReady(stack.objects);
   const stalled = unready.filter(({ phase }) => phase === "Stalled");
   const stalledObject = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
@@ -112,7 +112,7 @@ function findObjectFault(stack: StackStatus, nameOf: ObjectNamer): string | unde
  */
 function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const check = findHoldingCheck(stack);
-  if (check !== undefined) return `the check ${explainCheck(check, nameOf)}`;
+  if (check !== undefined) return `the metric check ${explainCheck(check, nameOf)}`;
   const [object] = withoutReady(stack.objects)
     .filter((each) => !isSettled(each))
     .toSorted((a, b) => a.tier - b.tier);

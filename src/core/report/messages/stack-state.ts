@@ -85,7 +85,7 @@ function explainSkippedChange(stack: StackStatus, { group }: StackVerdict): stri
   const [first, ...more] = withoutReady(stack.objects).filter(hasSkippedChange);
   if (first === undefined || group !== "on-hold") return undefined;
   const others = more.length === 0 ? "" : ` (and ${more.length} more)`;
-  return `deferred at ${nameChange(stack)}: ${createObjectNamer(stack)(first.id)} is skipped, and lacks Git's last change${others}`;
+  return `held at ${nameChange(stack)}: ${createObjectNamer(stack)(first.id)} is skipped, and lacks Git's last change${others}`;
 }
 
 function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
@@ -96,7 +96,7 @@ function explainHoldAfterUpgrade(stack: StackStatus): string | undefined {
     ...(count > 0 ? [`apply ${countText(count, "object")} differently`] : []),
     ...(pruneCount > 0 ? [`prune ${countText(pruneCount, "object")}`] : []),
   ].join(" and ");
-  return `deferred at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
+  return `held at ${nameChange(stack)}: ${explainUpgradeHold(action)}`;
 }
 
 /**
@@ -132,7 +132,7 @@ function explainFailedCheck(stack: StackStatus): string | undefined {
   const check = findFailedCheck(stack);
   return (
     check &&
-    `failed at ${nameFailingChange(stack)} because the check ${explainCheck(check, createObjectNamer(stack))}`
+    `failed at ${nameFailingChange(stack)} because the metric check ${explainCheck(check, createObjectNamer(stack))}`
   );
 }
 
@@ -140,7 +140,7 @@ function explainHoldingCheck(stack: StackStatus): string | undefined {
   const check = findHoldingCheck(stack);
   return (
     check &&
-    `${nameChange(stack)} has not rolled out because the check ${explainCheck(check, createObjectNamer(stack))}`
+    `${nameChange(stack)} has not rolled out because the metric check ${explainCheck(check, createObjectNamer(stack))}`
   );
 }
 
@@ -359,13 +359,13 @@ function explainOwnHold(stack: StackStatus, { hold }: StackVerdict): string {
   if (rollback !== undefined) return explainRollback(rollback, true);
   const childHolds = children === undefined ? "" : onHoldCountsSuffix(children);
   const suffix = childHolds === "" ? "" : `. Children: ${childHolds.slice(", ".length)}`;
-  const state = window === undefined ? nameHold(hold) : "deferred";
+  const state = window === undefined ? nameHold(hold) : "held";
   return `${state} at ${nameChange(stack)}${skippedText(stack.objects)}${suffix}`;
 }
 
 /** What waits for a window or a skip is "deferred". A hot-fix is "out of sync". */
 function nameHold(hold: StackVerdict["hold"]): string {
-  return hold === "window" || hold === "skip" || hold === "unenforced" ? "deferred" : "out of sync";
+  return hold === "window" || hold === "skip" || hold === "unenforced" ? "held" : "out of sync";
 }
 
 /** `, 2 skipped, 1 off`. Empty if no object is skipped. */

@@ -18,14 +18,18 @@ export const PROMOTION_HOLDS = {
   StackPruning: ({ stack }: InStack) => `stack ${stack} has not finished pruning`,
   StackBehind: ({ stack }: InStack) => `stack ${stack} has not applied its newest commit`,
   StackElsewhere: ({ stack }: InStack) => `stack ${stack} is at another commit`,
-  CheckWaiting: ({ name, stack }: Check) => `the check ${name} of stack ${stack} has no result yet`,
+  CheckWaiting: ({ name, stack }: Check) =>
+    `the metric check ${name} of stack ${stack} has no result yet`,
   CheckTooShort: ({ name, stack }: Check) =>
-    `the check ${name} of stack ${stack} has not passed for long enough`,
-  CheckUnknown: ({ name, stack }: Check) => `the check ${name} of stack ${stack} has no data`,
-  CheckFailing: ({ name, stack }: Check) => `the check ${name} of stack ${stack} is failing`,
-  CheckHasFailed: ({ name, stack }: Check) => `the check ${name} of stack ${stack} has failed`,
+    `the metric check ${name} of stack ${stack} has not passed for long enough`,
+  CheckUnknown: ({ name, stack }: Check) =>
+    `the metric check ${name} of stack ${stack} has no data`,
+  CheckFailing: ({ name, stack }: Check) => `the metric check ${name} of stack ${stack} is failing`,
+  CheckHasFailed: ({ name, stack }: Check) =>
+    `the metric check ${name} of stack ${stack} has failed`,
   RolloutFailed: ({ stack }: InStack) => `its rollout has failed in stack ${stack}`,
-  HealthyTimePaused: ({ stack }: InStack) => `the healthy time of stack ${stack} is paused`,
+  HealthyTimePaused: ({ stack }: InStack) =>
+    `the healthy time of stack ${stack} has stopped counting`,
   Interrupted: ({ stack, detail }: With<"stack" | "detail">) => `in stack ${stack}, ${detail}`,
   Unproven: ({ time }: With<"time">) => `it is not known to have stayed healthy for ${time}`,
   CommitRolledBack: () => "it was rolled back, so only a later commit can be promoted",

@@ -35,7 +35,7 @@ export function explainFightState(
 const FIGHT_STATE_TEXTS = {
   "in-budget": "reverted each time",
   contested: "further reverts are rate-limited",
-  stopped: "reverts are paused until the changes stop",
+  stopped: "reverts are held until the changes stop",
   quiet: "contested earlier, unchanged since",
   again: "contested earlier, since then reverted within the budget",
   uncontested: "not contested now",

@@ -63,9 +63,9 @@ describeReal("Blame", () => {
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;
     // The server records no owner when an unowned field is scaled. In this output, "released" means
     // that Lockstep does not manage the field.
-    expect(lines).toContain(`(no owner) spec.replicas = 5 (released: ${hpa} sets it; Git says 2)`);
+    expect(lines).toContain(`(no owner) spec.replicas = 5 (unmanaged: ${hpa} sets it; Git says 2)`);
     expect(lines.find((line) => line.includes("labels.tier"))).toMatch(
-      /^anna Update \S+ metadata\.labels\.tier = "z" \(released by a rule \(ignore \/metadata\/labels\/tier\); Git says "a"\)$/,
+      /^anna Update \S+ metadata\.labels\.tier = "z" \(unmanaged because of a rule \(ignore \/metadata\/labels\/tier\); Git says "a"\)$/,
     );
   });
 

@@ -40,7 +40,7 @@ describeReal("Integrations", () => {
     await object.commit({ ...pool, spec: { size: 1, memory: 2 } });
     expect(objectAt(await object.live(), "spec")).toEqual({ size: 5, memory: 2 });
     // "released" means that Lockstep leaves the field to the autoscaler.
-    expect(await object.explainOwners("/spec/size")).toMatch(/^released: PoolScaler/);
+    expect(await object.explainOwners("/spec/size")).toMatch(/^unmanaged: PoolScaler/);
   });
 
   test.concurrent("the primary that MariaDB's operator chose in a failover survives an unrelated commit", async ({

@@ -98,7 +98,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
       expect(await object.live()).toEqual(scaled);
       // "released" means that Lockstep leaves a field to the autoscaler.
       expect(await object.explainOwners("/spec/nodeSets")).toMatch(
-        /^partly released: ElasticsearchAutoscaler/,
+        /^partly unmanaged: ElasticsearchAutoscaler/,
       );
 
       const tuned = { ...HOT, config: { ...HOT.config, "node.attr.zone": "a" } };
@@ -185,13 +185,15 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     const spec = { scaleTargetRef: { ...kind, name: "web" }, maxReplicas: 9 };
     await admin().create({ ...autoscaler(), metadata: { name: "web", namespace }, spec });
     const object = await OperatedObject.open({ registerCleanup, namespace }, manifest);
-    expect(await object.explainOwners("/spec/count")).toMatch(/^released/);
+    expect(await object.explainOwners("/spec/count")).toMatch(/^unmanaged/);
     await scale(object.target, 3);
     await object.reconcile();
     await object.commit({ ...manifest, spec: { count: 1, replicas: 2 } });
     expect((await object.restart()).drift).toEqual([]);
     expect(objectAt(await object.live(), "spec")).toEqual({ count: 3, replicas: 2 });
-    expect(await object.explainOwners("/spec/count")).toMatch(/^released: HorizontalPodAutoscaler/);
+    expect(await object.explainOwners("/spec/count")).toMatch(
+      /^unmanaged: HorizontalPodAutoscaler/,
+    );
 
     const strict = "ownership: { strict: true }";
     await object.restart([strict, "ignore: [{ path: /spec/count }]"]);

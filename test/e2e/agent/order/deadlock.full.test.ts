@@ -40,7 +40,7 @@ describeReal("A deadlock caused by running versions", () => {
     const range = "8.19 - 8.20";
     await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     const message =
-      "these objects block each other: " +
+      "these objects wait for each other: " +
       `${rules} → ${es} (${range}, from lockstep.dev/after) → ${kibana} (lockstep, from spec.elasticsearchRef) → ${rules} (rolled-out, from lockstep.dev/after). ` +
       `In Git, remove or relax ${es} in lockstep.dev/after of ${rules}, at least until all of them are applied`;
     const expectedDeadlocks = new Map([es, kibana, rules].toSorted().map((id) => [id, message]));

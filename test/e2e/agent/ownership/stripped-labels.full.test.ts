@@ -41,7 +41,7 @@ describeReal("A webhook that removes Lockstep's labels", () => {
       await runPasses(stack, 4);
       const conditions = stack.object(idIn(stack.namespace, SKY))?.conditions ?? [];
       expect(conditions.map(({ type, message }) => `${type}: ${message}`)).toEqual([
-        "Unmarked: its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the webhook",
+        "Unmarked: its Lockstep labels are stripped on apply, probably by a mutating admission webhook, so it will not be pruned when removed from Git; exempt these labels in the admission webhook",
       ]);
       expect(await writesSince(stack, mark)).toEqual([]);
 

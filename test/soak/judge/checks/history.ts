@@ -2,7 +2,7 @@ import type { Evidence } from "../evidence/evidence.ts";
 import type { Output } from "../evidence/outputs.ts";
 import type { Verdict, Violation } from "../verdict.ts";
 
-const WARNING = /commit \w+ is not a descendant of the previous revision [^"]+/;
+const WARNING = /commit \w+ is not a descendant of the previous commit [^"]+/;
 
 /** Checks that no replica warns of a rewritten history. A run only adds commits, and never pushes by force. */
 export async function checkHistory(

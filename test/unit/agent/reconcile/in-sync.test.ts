@@ -102,7 +102,7 @@ describe("a skipped object", () => {
     const change = { [API_FILE]: workload("api", "1.5.0"), "api/c.yaml": configMapText("c", "2") };
     await shop.push(change);
     await shop.wait();
-    expect(shop.row().state).toMatch(/^deferred at \w{7}: .*api is skipped, and lacks Git's last/);
+    expect(shop.row().state).toMatch(/^held at \w{7}: .*api is skipped, and lacks Git's last/);
     expect(describeCommitStatuses(shop.stackOf("prod").status, 140)[0]?.state).toBe("pending");
     expect(shop.notifications.filter(({ event }) => event === "rolled-out")).toEqual([]);
     expect(await shop.deploy()).toEqual(DEFERRED);

@@ -191,7 +191,7 @@ describe("a tip that does not descend from the active revision", () => {
     { relation: "descendant", warnings: ["the branch was reset to an earlier commit"] },
     { relation: "diverged", warnings: ["the branch's history was rewritten"] },
   ] as const)(
-    "relation of the previous revision to the tip: $relation; warnings: $warnings",
+    "relation of the previous commit to the tip: $relation; warnings: $warnings",
     async ({ relation, warnings }) => {
       const fake = openFakeStack();
       const goodCommit = fake.source.commit(VALID_FILES);
@@ -205,7 +205,7 @@ describe("a tip that does not descend from the active revision", () => {
       expect(fake.warnings).toEqual(
         warnings.map(
           (text) =>
-            `commit ${next} is not a descendant of the previous revision ${previous}: ${text}`,
+            `commit ${next} is not a descendant of the previous commit ${previous}: ${text}`,
         ),
       );
     },
@@ -218,7 +218,7 @@ describe("a tip that does not descend from the active revision", () => {
     await pass(fake);
     expect(fake.warnings).toEqual([
       expect.stringMatching(
-        /is not a descendant of .*: the previous revision is not in the repository; the history/,
+        /is not a descendant of .*: the previous commit is not in the repository; the history/,
       ),
     ]);
   });

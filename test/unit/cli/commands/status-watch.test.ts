@@ -25,7 +25,7 @@ function stack(name: string, version: string) {
 }
 
 /** Gives each read the next answer, which is a list of statuses or an error, and then interrupts the watch. */
-async function watch(answers: readonly unknown[], { flags = [], window = undefined } = {}) {
+async function watch(answers: readonly unknown[], { flags = [], window } = {}) {
   const { clock } = openFakeStack();
   const interrupt = new AbortController();
   const [writes, logs, readsAtMs] = [[], [], []];

@@ -280,8 +280,8 @@ test.each(["validate", "plan"])("%s warns about checks that cannot run", async (
   const fake = openFakeStack({ config });
   fake.source.commit({ "sky.yaml": configMapText("sky", "blue") });
   const { stdout } = await runFakeCommand(fake, command, { config });
-  expect(stdout.match(/the check .*/g)).toEqual([
-    "the check bad cannot run, because ConfigMap/shop/sea is not in the stack",
-    "the check bad cannot run, because shop.example:443 is not in external.allow",
+  expect(stdout.match(/the metric check .*/g)).toEqual([
+    "the metric check bad cannot run, because ConfigMap/shop/sea is not in the stack",
+    "the metric check bad cannot run, because shop.example:443 is not in external.allow",
   ]);
 });

@@ -252,7 +252,7 @@ test("a plan lists an object whose only change is giving up ownership of a field
   const lines = render(stackStatus({ objects: [objectStatus(WEB, givesUpField)] })).split("\n");
   expect(lines.slice(1, 4)).toEqual([
     "  1. release Deployment/shop/web",
-    "       spec.replicas released to other field managers",
+    "       spec.replicas left to other field managers",
     "  1 to release; nothing was written",
   ]);
 });

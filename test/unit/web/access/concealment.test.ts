@@ -86,7 +86,7 @@ test("a team keeps its own errors and codes if other stacks are named like their
 
 test.each([
   ["in cluster north, stack pay is failing: no pod of pay", false],
-  ["the check refunds of stack pay has no data", false],
+  ["the metric check refunds of stack pay has no data", false],
   ["stack pay waits for approval (3 changes)", false],
   ["it waits for stack pay: no pod", false],
   ["the report of cluster north on lockstep/north/apps is stale", false],

@@ -143,7 +143,7 @@ test.each<readonly [string, Partial<StackStatus>]>([
   ["Rolling back", { ...held("Stalled"), rollback: ROLLBACK }],
   ["Needs action", held("WouldLoseData", { confirm: "c0" })],
   [
-    "Blocked",
+    "Deadlocked",
     web({ phase: "DelayingChanges", conditions: [{ type: "Deadlock", since: "", message: "" }] }),
   ],
   ["Not syncing", { notEnforcing: { lastSeenAt: "" } }],

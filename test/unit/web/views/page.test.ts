@@ -132,7 +132,7 @@ test("a stack without objects says why it has none", () => {
     "Lockstep is fetching branch main of https://git.example/team/stack and listing the objects in the cluster. They appear here when both are done.",
     "No objects",
     "Commit 1a2b3c4 has no manifests. Add a YAML file, commit it and push it to branch main; Lockstep applies it automatically.",
-    "No active revision yet",
+    "No active commit yet",
     "The latest commit is not applied because of the errors above.",
   ]);
 });
@@ -318,7 +318,7 @@ test("a fight shows the managers, and whether reverts continue", () => {
   ];
   expect(textOfClass(shopPage({ fights }), "entries", "drift")).toEqual([
     "ConfigMap/shop/a: k9s changed data 3 times",
-    "Contested: reverts are paused until the changes stop last revert 12s ago first 8m ago",
+    "Contested: reverts are held until the changes stop last revert 12s ago first 8m ago",
     "ConfigMap/shop/a: an unknown field manager changed the whole object 3 times",
     "Contested: further reverts are rate-limited next revert in 0s last revert 12s ago first 8m ago",
     "ConfigMap/shop/a: k9s changed data.x 3 times",

@@ -206,7 +206,7 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   "shared-hash": SHARED_HASH,
   "other-values": [
     "is a hash or encoding that Helm made from another chart version or other values than Git has",
-    "the release's version and values in Git until it is taken over, or the live field set to the right value",
+    "the Helm release's version and values in Git until it is taken over, or the live field set to the right value",
   ],
   lost: [
     "had a generated value that is lost: it is neither in the cluster nor in a stored revision",

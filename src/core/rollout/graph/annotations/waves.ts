@@ -46,8 +46,8 @@ export function findWaveEdges(
     const wave = waves.get(objectKey(object.id));
     if (wave === declaredWave && !isSingleWave) continue;
     const why = isSingleWave
-      ? "all objects are in one wave"
-      : `an object that needs it is in wave ${wave}`;
+      ? "all objects are in one sync wave"
+      : `an object that needs it is in sync wave ${wave}`;
     findings.warn(object, `${WAVE_KEY} has no effect: ${why}`);
   }
 

@@ -181,7 +181,7 @@ describe("a Kustomization that the new rules render differently", () => {
     const agent = await runFlux();
     await upgrade(agent, DIFFERENCE);
     const { text } = describeState(agent.statusOf("web"));
-    expect(text).toMatch(/^deferred at /);
+    expect(text).toMatch(/^held at /);
     expect(text).toContain(explainUpgradeHold("apply 1 object differently"));
     expect(describeStack({ status: agent.statusOf("web") }).group).toBe("on-hold");
     expect(agent.statusOf("prod").children.onHold).toEqual({ upgrade: 1 });

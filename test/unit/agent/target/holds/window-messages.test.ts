@@ -233,9 +233,7 @@ test("a child's own window defers its parent, and its sibling's rollout is annou
   prod.takeNotifications();
   const commit = await prod.push({ ...app("db", "2"), ...app("web", "2") });
   await prod.restart();
-  expect(describeState(prod.stack().status).text).toMatch(
-    /^deferred at .* 1 waiting for a window$/,
-  );
+  expect(describeState(prod.stack().status).text).toMatch(/^held at .* 1 waiting for a window$/);
   expect(prod.takeNotifications()).toMatchObject([
     {
       commit,

@@ -177,7 +177,7 @@ describe("a revert request", () => {
         rules: { mode: "observe" },
       },
       expected:
-        "no step | not acknowledged | kubectl-annotate requested a revert of everything: deferred while the object is skipped",
+        "no step | not acknowledged | kubectl-annotate requested a revert of everything: held while the object is skipped",
     },
     {
       title: "an empty annotation is reported as invalid",

@@ -117,7 +117,7 @@ describe("a deadlock is reported on each of its objects", () => {
       message: `${ES} → ${KB} (lockstep, from spec.elasticsearchRef) → ${ES} (its deletion). In Git, keep ${ES} at its running version, and downgrade it in a later commit`,
     },
   ])("$title", ({ snapshot, ids = CYCLE_IDS, message }) => {
-    const text = `these objects block each other: ${message}`;
+    const text = `these objects wait for each other: ${message}`;
     expect(deadlockMessages(snapshot)).toEqual(new Map(ids.toSorted().map((id) => [id, text])));
   });
 });

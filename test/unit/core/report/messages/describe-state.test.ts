@@ -107,7 +107,7 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "in sync at 1a2b3c4 (4 objects, 2 skipped, 1 off)",
   ],
   [
-    "a deadlocked commit is blocked, not rolling out",
+    "a deadlocked commit is not rolling out",
     {
       inSync: false,
       objects: [
@@ -117,7 +117,7 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
         }),
       ],
     },
-    "1a2b3c4 is blocked, 0 of 1 object ready",
+    "1a2b3c4 is deadlocked, 0 of 1 object ready",
   ],
   [
     "a commit that waits for a stalled stack is held, not rolling out",

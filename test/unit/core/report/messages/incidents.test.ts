@@ -97,9 +97,9 @@ test.each<readonly [StackStatus, string, string]>([
   [
     shop({ window: { ...WINDOW, inheritedFrom: "apps" } }),
     "on-hold",
-    `deferred at 1a2b3c4. ${WINDOW_WAIT_TEXT.replace("f1f1f1f", "A change from stack apps")}`,
+    `held at 1a2b3c4. ${WINDOW_WAIT_TEXT.replace("f1f1f1f", "A change from stack apps")}`,
   ],
-  [waitingForWindow, "on-hold", `deferred at 1a2b3c4. ${WINDOW_WAIT_TEXT}`],
+  [waitingForWindow, "on-hold", `held at 1a2b3c4. ${WINDOW_WAIT_TEXT}`],
   [
     { ...waitingForWindow, objects: [rolling] },
     "progressing",
@@ -113,7 +113,7 @@ test.each<readonly [StackStatus, string, string]>([
   [
     shop({ window: { ...WINDOW, opensAt: "" } }),
     "on-hold",
-    "deferred at 1a2b3c4. A change of inputs waits for a deployment window, but none opens within a year",
+    "held at 1a2b3c4. A change of inputs waits for a deployment window, but none opens within a year",
   ],
   [
     shop({ hotfixes: [HOTFIX], drift: [driftStatus(WEB, { action: "hotfix" })] }),

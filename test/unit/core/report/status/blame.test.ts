@@ -92,9 +92,9 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
   const desired = { data: { a: "1", b: "1" } };
   const lines = blameLines(live, desired, { unmanaged: [rule, autoscalerPath] });
   expect(lines.slice(0, 3)).toEqual([
-    `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
-    `data.a = "1": peer released: released: HPA/x sets it`,
-    `data.b = "9" (Git: "1"): op released: released by a rule (ignore /data/b)`,
+    `data.a = "1": lockstep released: unmanaged: HPA/x sets it; the next sync gives up ownership`,
+    `data.a = "1": peer released: unmanaged: HPA/x sets it`,
+    `data.b = "9" (Git: "1"): op released: unmanaged because of a rule (ignore /data/b)`,
   ]);
 });
 
@@ -108,7 +108,7 @@ test("an unmanaged path without an owner is listed with its live value", () => {
   const git = gitOf({ data: { a: "1", free: "3", gone: "4" } }, [rule]);
   const object = { ...live, data: { a: "1", free: "5" } };
   const blame = describeBlame({ id: ID, live: object, manifest: undefined, git, rules: rulesOf() });
-  const sharedFields = { desired: "3", why: "released by a rule (ignore /data/*)" };
+  const sharedFields = { desired: "3", why: "unmanaged because of a rule (ignore /data/*)" };
   expect(blame.unowned).toEqual([
     { ...sharedFields, path: "/data/free", where: "data.free", value: "5" },
     { ...sharedFields, path: "/data/gone", where: "data.gone", value: null, desired: "4" },

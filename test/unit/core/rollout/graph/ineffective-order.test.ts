@@ -26,7 +26,7 @@ describe("another tool's ordering annotation without effect gives a warning", ()
         configMap("a", { [WAVE]: "-1" }),
         configMap("b"),
       ],
-      `Namespace/n: ${WAVE} has no effect: an object that needs it is in wave -1`,
+      `Namespace/n: ${WAVE} has no effect: an object that needs it is in sync wave -1`,
     ],
     ...[DEPENDS_ON, WAVE, GROUP, RULE, `${RULE}.x`].map((key): [string, Manifest[], string] => [
       `${key} on a pod template`,

@@ -32,20 +32,20 @@ test.each<[Partial<CheckStatus>, Phase, string]>([
   [
     { state: "waiting", holds: true },
     "Ready",
-    "1a2b3c4 has not rolled out because the check errors is waiting: 0.2",
+    "1a2b3c4 has not rolled out because the metric check errors is waiting: 0.2",
   ],
   [
     { state: "failed", holds: true },
     "Stalled",
-    "failed at 1a2b3c4 because the check errors has failed: 0.2",
+    "failed at 1a2b3c4 because the metric check errors has failed: 0.2",
   ],
 ])("with the check %j and an object that is %s, the state is: %s", (check, phase, state) => {
   expect(describeStack({ status: statusWith(check, phase) }).state).toBe(state);
 });
 
 test.each<[CheckStatus["state"], Phase, string]>([
-  ["unknown", "ApplyingChanges", "the check errors of Deployment/shop/web is unknown: 0.2"],
-  ["failed", "Stalled", "the check errors of Deployment/shop/web has failed: 0.2"],
+  ["unknown", "ApplyingChanges", "the metric check errors of Deployment/shop/web is unknown: 0.2"],
+  ["failed", "Stalled", "the metric check errors of Deployment/shop/web has failed: 0.2"],
 ])("the overview gives a check that is %s as the cause", (state, phase, cause) => {
   const status = statusWith({ object: WEB, state, holds: true }, phase);
   expect(describeStack({ status }).cause).toBe(cause);
@@ -54,7 +54,7 @@ test.each<[CheckStatus["state"], Phase, string]>([
 test("status and the page also list a check that holds nothing", () => {
   const status = statusWith({});
   expect(renderStatus({ stacks: [status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
-    "  check: errors passes: 0.2\n",
+    "  metric check: errors passes: 0.2\n",
   );
   expect(
     withClass(renderStackPage(pageOf(pageStack(status))), "entries").flatMap(pageLines),
@@ -72,7 +72,7 @@ test("progress prints a check's new state, but not each new value", () => {
   const times = { nowMs: NOW_MS, startedAtMs: NOW_MS };
   const failing = statusWith({ state: "failing" });
   expect(progressLines(statusWith({}), failing, times).map(({ text }) => text)).toEqual([
-    "shop: check: errors is failing: 0.2",
+    "shop: metric check: errors is failing: 0.2",
   ]);
   expect(progressLines(failing, statusWith({ state: "failing", message: "0.3" }), times)).toEqual(
     [],
@@ -80,7 +80,7 @@ test("progress prints a check's new state, but not each new value", () => {
 });
 
 test.each([
-  [true, "it has not rolled out 1a2b3c4 yet because its check errors is unknown"],
+  [true, "it has not rolled out 1a2b3c4 yet because its metric check errors is unknown"],
   [false, "it has not rolled out 1a2b3c4 yet"],
 ])("a dependent stack that may see its dependency (%s) says: %s", (isVisible, have) => {
   const own = statusWith({ state: "unknown", holds: true }, "ApplyingChanges");

@@ -15,7 +15,7 @@ test.each<readonly [Partial<FightStatus>, string]>([
   ],
   [
     { state: "stopped", contested: true, stopped: true },
-    "painter changed data.sky 9 times. Reverts are paused until the changes stop",
+    "painter changed data.sky 9 times. Reverts are held until the changes stop",
   ],
   [{ state: "quiet" }, "painter changed data.sky 9 times. Contested earlier, unchanged since"],
   [
@@ -31,7 +31,7 @@ test.each<readonly [Partial<FightStatus>, string]>([
   [{ contested: true }, "painter changed data.sky 9 times. Further reverts are rate-limited"],
   [
     { contested: true, stopped: true },
-    "painter changed data.sky 9 times. Reverts are paused until the changes stop",
+    "painter changed data.sky 9 times. Reverts are held until the changes stop",
   ],
   [
     { managers: [], path: "", state: "quiet" },

@@ -140,7 +140,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
     expect(graphOf([wave("a", "3")]).warnings).toEqual([
       {
         where: "stack.yaml:1:1",
-        what: `ConfigMap/n/a: ${WAVE} has no effect: all objects are in one wave`,
+        what: `ConfigMap/n/a: ${WAVE} has no effect: all objects are in one sync wave`,
       },
     ]);
   });
