@@ -10,7 +10,9 @@ import type { Tone } from "../terminal/palette.ts";
 
 const VERSIONS_MAX = 3;
 const VERSION_LENGTH_MAX = 50;
-const HEADINGS = { name: "STACK", state: "STATE", commit: "COMMIT" } as const;
+/** Every state fits, so the lines of a watch stay aligned. */
+const STATE_COLUMNS = maxTextWidth(Object.values(STATE_NAMES));
+const HEADINGS = { name: "STACK", state: "STATE".padEnd(STATE_COLUMNS), commit: "COMMIT" } as const;
 
 /** A stack's line in `status --list`, with the state and the versions of the status page. */
 export interface ListRow {

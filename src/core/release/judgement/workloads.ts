@@ -161,7 +161,7 @@ export function describeCheckCause({
   name,
   state,
 }: Pick<WatchedCheck, "message" | "name" | "state">): string {
-  return `check ${name} ${CHECK_STATES[state].words}: ${message}`;
+  return `metric check ${name} ${CHECK_STATES[state].words}: ${message}`;
 }
 
 function verdictOfCheck(check: WatchedCheck): Verdict {

@@ -141,7 +141,7 @@ test("a stack's check starts after its objects, and holds only dependent stacks"
   agent.external.answer("errors", () => series(agent.tags().startsWith("2.0.0 2.0.0") ? 0.5 : 0));
   await agent.deploy({ ...ALL, "late/map.yaml": configMapText("a", "2") }, 35);
   expect([agent.tags(), agent.valueOf("shop/a")]).toEqual(["2.0.0 2.0.0 2.0.0", "1"]);
-  expect(agent.records()[0]?.cause).toMatch(/^check errors has failed/);
+  expect(agent.records()[0]?.cause).toMatch(/^metric check errors has failed/);
   await agent.wait(40);
   expect(agent.statusOf("shop")?.rollback).toMatchObject({ automatic: true });
   expect(agent.valueOf("shop/a")).toBe("1");

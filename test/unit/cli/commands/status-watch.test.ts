@@ -59,11 +59,11 @@ const CHANGES = [
 
 test("in a pipe, it prints the list and then a line for each change, until it is interrupted", async () => {
   const { result, stdout } = await watch(CHANGES);
-  expect(stdout).toBe(`STACK  STATE    COMMIT   VERSIONS
-db     in sync  1a2b3c4  16
-shop   in sync  1a2b3c4  1.4
-shop   in sync  1a2b3c4  1.5
-db     removed  -        -
+  expect(stdout).toBe(`STACK  STATE               COMMIT   VERSIONS
+db     in sync             1a2b3c4  16
+shop   in sync             1a2b3c4  1.4
+shop   in sync             1a2b3c4  1.5
+db     removed             -        -
 `);
   expect(result).toBe(0);
 });
