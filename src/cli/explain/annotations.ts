@@ -184,7 +184,8 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   {
     key: CONTROL_KEYS.shared,
     on: "a CRD or Namespace",
-    meaning: "Keeps a CRD that [someone else installed](../guides/helm.md#crds), or a protected Namespace.",
+    meaning:
+      "Keeps a CRD that [someone else installed](../guides/helm.md#crds), or a protected Namespace.",
   },
   {
     key: "lockstep.dev/hook-run",
@@ -220,8 +221,9 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
   },
   {
     key: "lockstep.dev/released",
-    on: "a released object, only in `managedFields`",
-    meaning: "Records that the object was [released](../concepts/pruning.md#stop-managing-an-object).",
+    on: "an object that is no longer managed, only in `managedFields`",
+    meaning:
+      "Records that Lockstep has [stopped managing the object](../concepts/pruning.md#stop-managing-an-object).",
   },
   {
     key: "lockstep.dev/before-switch",
@@ -252,7 +254,8 @@ export const OWN_ANNOTATIONS: readonly Annotation[] = [
     key: "lockstep.dev/revisions-of",
     type: "label",
     on: "a Secret",
-    meaning: "Marks the list of a stack's [stored revisions](../guides/sources.md#stored-revisions).",
+    meaning:
+      "Marks the list of a stack's [stored revisions](../guides/sources.md#stored-revisions).",
   },
   {
     key: "lockstep.dev/revision-part-of",
@@ -284,12 +287,12 @@ export const FOREIGN_ANNOTATIONS: readonly { readonly keys: string; readonly mea
   },
   {
     keys: "argocd.argoproj.io/sync-wave",
-    meaning: `The object [waits](${ORDER}) for those of lower waves.`,
+    meaning: `The object [waits](${ORDER}) for those of lower sync waves.`,
   },
   {
     keys: "argocd.argoproj.io/ignore-healthcheck",
     meaning:
-      "With `true`, the object counts as ready once it is applied. Later waves and hooks still wait for it.",
+      "With `true`, the object counts as ready once it is applied. Later sync waves and hooks still wait for it.",
   },
   {
     keys: "argocd.argoproj.io/ignore-differences",

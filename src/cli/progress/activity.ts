@@ -24,7 +24,7 @@ const ACTIVITIES: Readonly<
   login: "Waiting for the login",
   logout: "Logging out",
   plan: "Comparing the cluster with Git",
-  release: "Working on the release of the objects",
+  release: "Ending the management of the objects",
   restart: "Requesting the restart",
   restore: "Restoring the backup",
   resume: "Resuming",
@@ -49,9 +49,8 @@ export function findActivity(
   foundStacks: ReadonlySet<string>,
 ): (() => string) | undefined {
   const activity = ACTIVITIES[command.name];
-  if (activity === undefined || (command.name === "fleet" && command.port !== undefined)) {
-    return undefined;
-  }
+  const isServing = command.name === "fleet" && command.port !== undefined;
+  if (activity === undefined || isServing || command.isWatching === true) return undefined;
   return () =>
     foundStacks.size > 1 ? `${activity}: ${countText(foundStacks.size, "stack")} found` : activity;
 }
