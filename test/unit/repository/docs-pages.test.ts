@@ -28,9 +28,10 @@ describe.each(PAGES)("%s", (page) => {
 
   test("the command line accepts its lockstep commands", () => {
     const shell = codeBlocks(page, "console", "sh", "bash").join("");
+    const [server] = captures(shell, /^(?:\$ )?export LOCKSTEP_SERVER=(\S+)/gm);
     const rejected = captures(shell, /^(?:\$ )?lockstep ([^#|>\n]+)/gm).filter((line) => {
       const words = captures(line, /("[^"]*"|\S+)/g).map((word) => word.replaceAll('"', ""));
-      return !parseArguments(words, "0.0.0").ok;
+      return !parseArguments(words, "0.0.0", server).ok;
     });
     expect(rejected).toEqual([]);
   });
