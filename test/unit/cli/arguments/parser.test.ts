@@ -309,7 +309,7 @@ Change what Lockstep manages:
   adopt [options] [ids...]     copy drift from the cluster into the manifests of a Git working tree
   release [options] [id]       stop managing an object or a stack, without deleting it
   disown [options] <id>        remove the owner references that the Wave controller added to a
-                                Secret or ConfigMap
+                               Secret or ConfigMap
 
 Set up:
   init [options] [url]         write a configuration file for a repository, or from Flux or Argo CD
