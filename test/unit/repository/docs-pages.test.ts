@@ -27,7 +27,9 @@ describe.each(PAGES)("%s", (page) => {
   });
 
   test("the command line accepts its lockstep commands", () => {
-    const shell = codeBlocks(page, "console", "sh", "bash").join("");
+    const shell = codeBlocks(page, "console", "sh", "bash")
+      .join("")
+      .replaceAll("$GITHUB_SHA", "0123abc");
     const [server] = captures(shell, /^(?:\$ )?export LOCKSTEP_SERVER=(\S+)/gm);
     const rejected = captures(shell, /^(?:\$ )?lockstep ([^#|>\n]+)/gm).filter((line) => {
       const words = captures(line, /("[^"]*"|\S+)/g).map((word) => word.replaceAll('"', ""));
