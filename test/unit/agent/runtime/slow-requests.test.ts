@@ -401,7 +401,8 @@ test("large CRDs are sent two at a time, so that none becomes slow by waiting fo
   reconciler.requests.enableBackground();
   let runningCount = 0;
   async function send(kind: string, length: number): Promise<number | undefined> {
-    const body = { apiVersion: "apiextensions.k8s.io/v1", kind, spec: "x".repeat(length) };
+    const spec = { versions: ["x".repeat(length)] };
+    const body = { apiVersion: "apiextensions.k8s.io/v1", kind, spec };
     return reconciler.requests.run({
       keys: [],
       body,
