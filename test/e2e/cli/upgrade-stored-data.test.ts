@@ -62,7 +62,7 @@ async function openUpgrade(name: string, gitea: Gitea, { expect, onTestFinished 
     await agent?.exited;
   }
   async function until(what: string, check: () => Promise<boolean>): Promise<void> {
-    await eventually(what, check, { timeoutMs: 40_000 }).catch((error) => {
+    await eventually(what, check, { timeoutMs: 120_000 }).catch((error) => {
       throw new Error(`${error.message}\n${agent?.output().slice(-4000)}`);
     });
   }

@@ -49,9 +49,8 @@ describeReal("a large CRD", () => {
     ]);
     // The response and its echo each outdate discovery. One reload may come between them.
     expect(entries.filter(({ uri }) => /^\/apis?$/.test(uri)).length).toBeLessThanOrEqual(2);
-    // The revision, and the state before and after the write.
-    const stored = entries.filter(({ resource }) => ["configmaps", "secrets"].includes(resource));
-    expect(stored).toHaveLength(3);
+    // The revision is stored once. How often the state is stored depends on time, so tests with a fake clock count that.
+    expect(entries.filter(({ resource }) => resource === "secrets")).toHaveLength(1);
     // One serialization is for the roles that the test installs.
     expect(jsonCalls).toEqual({ parses: 1, serializations: 13 });
   });
