@@ -10,9 +10,13 @@ import type { Tone } from "../terminal/palette.ts";
 
 const VERSIONS_MAX = 3;
 const VERSION_LENGTH_MAX = 50;
-/** Every state fits, so the lines of a watch stay aligned. */
+/** Every state and a short commit fit below their headings, so the lines of a watch stay aligned. */
 const STATE_COLUMNS = maxTextWidth(Object.values(STATE_NAMES));
-const HEADINGS = { name: "STACK", state: "STATE".padEnd(STATE_COLUMNS), commit: "COMMIT" } as const;
+const HEADINGS = {
+  name: "STACK",
+  state: "STATE".padEnd(STATE_COLUMNS),
+  commit: "COMMIT ",
+} as const;
 
 /** A stack's line in `status --list`, with the state and the versions of the status page. */
 export interface ListRow {
@@ -34,7 +38,8 @@ export function listRows(report: {
     const verdict = assess(status, mode);
     const state = STATE_NAMES[findState({ status }, verdict)];
     const versions = listVersions({ status });
-    return { name, state, tone: verdict.tone, commit: nameChange(status), versions };
+    const commit = status.revision === "" ? "" : nameChange(status);
+    return { name, state, tone: verdict.tone, commit, versions };
   });
 }
 
