@@ -20,8 +20,8 @@ import type { LeaseClaim, StackLeases } from "../state/stack-leases.ts";
 import { letChildrenGoFirst, letRelativesRenderFirst } from "./children-first.ts";
 import { yieldToEarlierLease } from "./earlier-lease.ts";
 import { storeErrorStatus } from "./error-status.ts";
+import type { KeptRuns } from "./kept-runs.ts";
 import { runStack } from "./loop.ts";
-import type { Restarts } from "./restarts.ts";
 import type { WebhookRouter } from "./webhooks.ts";
 
 /** The delay before a stack that failed is opened again. One that ran for `maxMs` starts over at `firstMs`. */
@@ -37,7 +37,7 @@ export interface ManagedStackDeps {
   readonly clock: ClockPort;
   readonly log: LogPort;
   readonly leases: StackLeases;
-  readonly restarts: Restarts;
+  readonly keptRuns: KeptRuns;
   readonly schedule: SchedulePort;
   readonly registry: StackRegistry;
   readonly webhooks?: WebhookRouter;
@@ -193,8 +193,8 @@ export class ManagedStack {
   }
 
   async #run({ stack, openPreviews }: RunnableStack, signal: AbortSignal): Promise<void> {
-    const { clock, restarts, leases, onStatus, registry, schedule } = this.#deps;
-    restarts.handOverTo(stack);
+    const { clock, keptRuns, leases, onStatus, registry, schedule } = this.#deps;
+    keptRuns.handOverTo(stack);
     const previews = openPreviews?.();
     this.#reconciler = stack;
     this.#setInTransition(false);
@@ -227,7 +227,7 @@ export class ManagedStack {
         onStatus: (status, outcome) => {
           if (this.#attempt?.signal.aborted === true) return;
           onStatus(stack, status, outcome);
-          if (stack.cache.version > 0) restarts.release(status.name);
+          if (stack.cache.version > 0) keptRuns.release(status.name);
           // Tell the parent mid-pass, so that it is not shown as in sync while this child is not.
           if (outcome === undefined) registry.children.onStatus(stack.setup.config);
           if (parent && outcome?.needsRequeue === false) {
@@ -250,7 +250,7 @@ export class ManagedStack {
 
   #keepForRestart(stack: Reconciler): void {
     if (!this.#isRestarting || !stack.ownStatus.inSync || this.#attempt?.signal.aborted) return;
-    this.#deps.restarts.keep(stack);
+    this.#deps.keptRuns.keep(stack);
   }
 
   #routeWebhooks(stack: Reconciler, previews?: PreviewPublisher): (() => void) | undefined {

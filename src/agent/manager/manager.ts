@@ -6,9 +6,9 @@ import type { InternalErrorMetrics, StackHealth } from "../../ports/metrics-port
 import type { Reconciler, StackPlace } from "../reconcile/reconciler.ts";
 import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { untilAborted, withDeadline } from "../runtime/timers.ts";
+import { KeptRuns } from "./kept-runs.ts";
 import type { LiveViewStore } from "./live-view.ts";
 import { ManagedStack, type ManagedStackDeps, type RunnableStack } from "./managed-stack.ts";
-import { Restarts } from "./restarts.ts";
 
 /** What all stacks of a process share. */
 export interface ManagerPorts
@@ -88,7 +88,7 @@ export class StackManager {
     };
     this.#deps = {
       ...options,
-      restarts: new Restarts(options.clock),
+      keptRuns: new KeptRuns(options.clock),
       open: async (config) => options.open(config, place),
       onStatus: (stack, status, outcome) => {
         const isCurrent = this.get(status.name) === stack;
@@ -226,7 +226,7 @@ export class StackManager {
     await closed;
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
     registry.children.close();
-    this.#deps.restarts.releaseAll();
+    this.#deps.keptRuns.releaseAll();
     this.#internalError.signal.throwIfAborted();
   }
 

@@ -34,10 +34,11 @@ function isTopLevel({ kind, name }: Topic): boolean {
 
 /** The links lead into the manual, which the package does not have. */
 function withoutLinks(topic: Topic): Topic {
-  const [meaning = "", nextStep = ""] = [topic.meaning, topic.nextStep].map((text) =>
-    text.replaceAll(/\[([^[\]]+)\]\([^)]+\)/g, "$1"),
-  );
-  return { ...topic, meaning, nextStep };
+  return { ...topic, meaning: stripLinks(topic.meaning), nextStep: stripLinks(topic.nextStep) };
+}
+
+function stripLinks(markdown: string): string {
+  return markdown.replaceAll(/\[([^[\]]+)\]\([^)]+\)/g, "$1");
 }
 
 function unknownName(name: string, suggestions: readonly string[]): Problem {

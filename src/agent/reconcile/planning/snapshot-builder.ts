@@ -66,7 +66,7 @@ export class SnapshotBuilder {
   };
   readonly history = new ObjectHistoryStore(this.#markChanged);
   readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
-  /** The planner finds their changes itself. */
+  /** A new dry run marks no object as changed, because the planner tracks which decisions have read it. */
   readonly #dryRuns = new QueryResults<DryRunResult>(() => undefined);
   readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);
   readonly #readsAtVersion = new QueryResults<Observation>(this.#markChanged);

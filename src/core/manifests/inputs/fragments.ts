@@ -20,7 +20,7 @@ const FIRST_FACTOR = hashAt("\u0001".padEnd(FRAGMENT_LENGTH, "\0"), 0);
 
 /** The marks of prefixes have at most this many entries, so that they stay in the processor's cache. */
 const PREFIXES_MAX = 2 ** 18;
-/** Few marks are set then, and each false one costs several substrings. */
+/** The table of prefixes is kept sparse, because each false match in it costs several substrings. */
 const PREFIXES_PER_SLOT = 64;
 
 /**

@@ -22,7 +22,7 @@ interface KeptRun {
  * The next run takes over only what follows from content alone, such as digests. Watches just stay open: the next
  * run asks for them with its own account and limits, and needs no list for one that this account already has.
  */
-export class Restarts {
+export class KeptRuns {
   readonly #clock: ClockPort;
   readonly #kept = new Map<string, KeptRun>();
 
@@ -31,7 +31,8 @@ export class Restarts {
   }
 
   keep({ cache, setup, source }: Reconciler): void {
-    const [{ name }, watches] = [setup.config, cache.detachWatches()];
+    const { name } = setup.config;
+    const watches = cache.detachWatches();
     if (watches.length === 0) return;
     this.release(name);
     const cancelTimer = this.#clock.after(KEEP_MS, () => this.release(name));
