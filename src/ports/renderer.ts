@@ -118,6 +118,7 @@ export interface LookupPort {
    */
   readonly id: string;
   /**
+   * A repeated request gets the same response.
    * @throws {RenderError} if the lookup is not allowed.
    * @throws {SourceError} if the cluster cannot be reached.
    */

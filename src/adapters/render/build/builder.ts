@@ -5,10 +5,6 @@ import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fi
 import type { ApiUse } from "../../../core/manifests/render/api-use.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
-import { SourceError } from "../../../core/model/base/errors.ts";
-import { once } from "../../../core/model/base/memoize.ts";
-import type { Slots } from "../../../core/model/base/slots.ts";
-import { after } from "../../clock/system-clock.ts";
 import { readProgramVersion } from "../process/identity.ts";
 import { BUDGET_VARIABLE, memoryBudgetFor } from "../process/memory-budget.ts";
 import {
@@ -26,7 +22,7 @@ import type { Sops } from "../sops/sops.ts";
 import { findHashInputs } from "./hash-inputs.ts";
 import { type BuildInputs, type Files, REPOSITORY_FOLDER } from "./inputs.ts";
 import { rejectRenderedPointers } from "./lfs.ts";
-import { type BuildOutput, type FixedPart, toBuildOutput, withoutFixedPart } from "./output.ts";
+import { type BuildOutput, type FixedPart, toBuildOutput } from "./output.ts";
 import { makePinnedCopies } from "./pinned-copies.ts";
 import { searchTemplates, type TemplateFindings } from "./template-search.ts";
 
@@ -34,11 +30,6 @@ import { searchTemplates, type TemplateFindings } from "./template-search.ts";
 const CONCURRENT_BUILDS_MAX = 2;
 /** Charts up to this size are small. See `Invocation.isSmall`. */
 const SMALL_CHART_BYTES_MAX = 2 * 2 ** 20;
-/**
- * How long a pinned copy that started early waits for the lookups of the first run. It may hold memory
- * that the first run needs.
- */
-const EARLY_COPY_WAIT_MS = 2_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 /**
  * A proxy that blocks a program's HTTP requests: port 0 accepts no connection. Remote inputs are
@@ -58,8 +49,6 @@ interface Build {
    * two pinned copies, which show the random parts of the output.
    */
   readonly hasTemplates: boolean;
-  /** Whether it renders a Helm release that is installed already. */
-  readonly isUpgrade?: boolean;
   /** Lets one process do those three renders, if the chart allows it. */
   readonly combine?: (files: Files) => Promise<CombinedRender | undefined>;
   /** Whether the inputs are an earlier build's output with secrets, as in post-rendering. */
@@ -99,11 +88,6 @@ export interface CombinedRender {
 export interface ClusterConnection {
   readonly args: readonly string[];
   readonly env: EnvironmentVariables;
-  /**
-   * Replaces `env` in the later runs of a build. Their lookups wait for `startReplay`, and get the
-   * responses of the first run. Any other lookup finds nothing.
-   */
-  readonly replayEnv: EnvironmentVariables;
   /** The values to mask, from the Secrets that the program has read. */
   readonly secrets: ReadonlySet<string>;
   /** Whether the program has read a Secret that does not belong to the chart's own release. */
@@ -117,7 +101,6 @@ export interface ClusterConnection {
   readonly askedApis: ReadonlySet<string>;
   /** Whether a pinned copy has called a stand-in for a random function. */
   readonly hasSeenStandIn: boolean;
-  startReplay(): void;
   close(): Promise<void>;
 }
 
@@ -135,12 +118,7 @@ interface Runs extends Pick<LoadedBuild, "connection"> {
   readonly results: readonly ProgramResult[];
 }
 
-interface Pinning {
-  readonly copies: readonly Files[];
-  readonly firstOutput: Buffer;
-  /** The result of the first copy, if it has already run. */
-  readonly early: ProgramResult | undefined;
-}
+type RunOnFiles = (files: Files, args?: readonly string[]) => Promise<ProgramResult>;
 
 /** Runs a program on a copy of its inputs, without the agent's environment. */
 export class Builder {
@@ -237,154 +215,79 @@ export class Builder {
         await connection?.close();
       }
     }
-    return this.#slots.run(
+    return memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]).buildSlots.run(
       async () => {
         const combined = isRandom && isSmall(build) ? await build.combine?.(files) : undefined;
         const attempt =
           combined && (await connected(async (each) => this.#runCombined(each, combined)));
         // A chart's own error comes from a run of only its files.
         const isFinal = attempt && (attempt.results.length > 0 || attempt.connection?.error);
-        return isFinal ? attempt : connected(async (each) => this.#runAll(each));
+        return isFinal ? attempt : connected(async (each) => this.#runSeparately(each));
       },
       build.inputs.isDeferrable ? "deferrable" : "normal",
     );
   }
 
-  get #slots(): Slots {
-    return memoryBudgetFor(this.#host.variables[BUDGET_VARIABLE]).buildSlots;
-  }
-
   /** Has no results if the process fails, because a pinned render may be the cause. */
   async #runCombined(build: LoadedBuild, combined: CombinedRender): Promise<Runs["results"]> {
-    const { connection, files } = build;
-    const result = await this.#withFiles(build, combined.files, async (folder) =>
-      this.#run(build, folder, connection?.env),
-    ).catch((error: unknown) => {
-      // The limits are those of one render.
-      if (!(error instanceof LimitError)) throw error;
-    });
+    const result = await this.#inFolder(build, async (run) => run(combined.files)).catch(
+      (error: unknown) => {
+        // The limits are those of one render.
+        if (!(error instanceof LimitError)) throw error;
+      },
+    );
     const outputs = result?.ok === true ? combined.split(result.output) : undefined;
     if (outputs === undefined) return [];
     const { plain, pinned = [] } = outputs;
     const results = [plain, ...pinned].map((output) => ({ ok: true, output }) as const);
-    if (pinned.length > 0) return results;
-    const pinning = { copies: await makePinnedCopies(files), firstOutput: plain, early: undefined };
-    return this.#withFiles(build, files, async (folder) => [
-      ...results,
-      ...(await this.#runPinned(build, folder, pinning)),
-    ]);
+    return pinned.length > 0 ? results : this.#runSeparately(build, results[0]);
   }
 
-  /** Runs the build on its files, and then on their pinned copies if it may be random. */
-  async #runAll(build: LoadedBuild): Promise<Runs["results"]> {
-    const { connection, files, isRandom } = build;
-    const makeCopies = once(async () => (isRandom ? makePinnedCopies(files) : []));
-    return this.#withFiles(build, files, async (folder) => {
-      const firstRun = this.#run(build, folder, connection?.env).finally(() =>
-        connection?.startReplay(),
-      );
-      const earlyRun = this.#runFirstCopyEarly(build, makeCopies, firstRun);
-      await Promise.allSettled([firstRun, earlyRun]);
-      const [first, early] = await Promise.all([firstRun, earlyRun]);
-      if (!first.ok) return [first];
-      const pinning = { copies: await makeCopies(), firstOutput: first.output, early };
-      return [first, ...(await this.#runPinned(build, folder, pinning))];
+  /**
+   * Runs the build on its files, and on their pinned copies if it may be random. A copy goes first: if it
+   * calls no stand-in, it has printed what the files would, and one run is enough.
+   *
+   * A chart may reject a pinned value. A second run of its files then replaces the copies. It shows
+   * which fields are random, but not which of their parts.
+   *
+   * @param known The result for its files, if they have already run.
+   */
+  async #runSeparately(build: LoadedBuild, known?: ProgramResult): Promise<Runs["results"]> {
+    const { args, connection, files, fixedPart, isRandom } = build;
+    const [lowCopy, highCopy] = isRandom ? await makePinnedCopies(files) : [];
+    const argsToCompare = args.filter((each) => each !== fixedPart?.flag);
+    return this.#inFolder(build, async (run) => {
+      if (lowCopy === undefined || highCopy === undefined) return [await run(files)];
+      const low = await run(lowCopy);
+      if (low.ok && connection?.hasSeenStandIn === false) return [known ?? low];
+      const plain = known ?? (await run(files));
+      if (!plain.ok) return [plain];
+      const high = low.ok ? await run(highCopy, argsToCompare) : low;
+      return high.ok ? [plain, low, high] : [plain, await run(files, argsToCompare)];
     });
   }
 
-  async #withFiles<Result>(
+  /** Lends a scratch folder, in which the program runs on one set of files after another. */
+  async #inFolder<Result>(
     build: LoadedBuild,
-    files: Files,
-    use: (folder: string) => Promise<Result>,
+    use: (run: RunOnFiles) => Promise<Result>,
   ): Promise<Result> {
     const { secretScratchParents, scratchParents } = this.#host;
     return withScratchFolder(
       build.hasPlaintext || build.holdsSecrets === true ? secretScratchParents : scratchParents,
       async (folder) => {
-        await build.inputs.write(folder, files);
         await mkdir(join(folder, "home"));
-        return use(folder);
+        let writtenFiles: Files | undefined;
+        return use(async (files, args = build.args) => {
+          await build.inputs.write(folder, files, writtenFiles);
+          writtenFiles = files;
+          return this.#run({ ...build, args }, folder);
+        });
       },
     );
   }
 
-  /**
-   * Runs the first pinned copy beside the first run if a core is idle, so that a commit waits for only one run.
-   * @returns `undefined` if the copy must run afterwards.
-   */
-  async #runFirstCopyEarly(
-    build: LoadedBuild,
-    makeCopies: () => Promise<readonly Files[]>,
-    firstRun: Promise<unknown>,
-  ): Promise<ProgramResult | undefined> {
-    // Two runs of a large chart take much memory, of which the agent has least to spare in a first sync.
-    const isWorthMemory = isSmall(build) || build.isUpgrade === true;
-    if (!build.isRandom || !isWorthMemory || !this.#slots.hasFreeSlot) return undefined;
-    const { connection } = build;
-    let hasAllResponses = true;
-    const cancelTimer = after(EARLY_COPY_WAIT_MS, () => {
-      hasAllResponses = false;
-      connection?.startReplay();
-    });
-    firstRun.then(cancelTimer, cancelTimer);
-    try {
-      const result = await this.#slots.run(async () => {
-        const [copy] = await makeCopies();
-        return copy && this.#withFiles(build, copy, async (folder) => this.#repeat(build, folder));
-      });
-      return hasAllResponses && result?.ok === true ? result : undefined;
-    } catch (error) {
-      // The run afterwards reports the error, unless it was caused by running two at once.
-      if (error instanceof RenderError || error instanceof SourceError) return undefined;
-      throw error;
-    }
-  }
-
-  /**
-   * Runs the build on each pinned copy of its files, in the folder of the first run.
-   *
-   * A chart may reject a pinned value. The only result is then that of a second run with the
-   * unchanged files. It shows which fields are random, but not which of their parts.
-   */
-  async #runPinned(
-    build: LoadedBuild,
-    folder: string,
-    { copies, firstOutput, early }: Pinning,
-  ): Promise<readonly ProgramResult[]> {
-    const { files, fixedPart } = build;
-    const firstRest = withoutFixedPart(firstOutput, fixedPart);
-    const results: ProgramResult[] = [];
-    let writtenFiles = files;
-    for (const copy of copies) {
-      let result = results.length === 0 ? early : undefined;
-      if (result === undefined) {
-        await build.inputs.write(folder, copy, writtenFiles);
-        writtenFiles = copy;
-        result = await this.#repeat(build, folder);
-      }
-      if (!result.ok) {
-        await build.inputs.write(folder, files, writtenFiles);
-        return [await this.#repeat(build, folder)];
-      }
-      results.push(result);
-      // The copies differ only in the stand-ins, so the second would do exactly the same.
-      const isUnchanged = withoutFixedPart(result.output, fixedPart).equals(firstRest);
-      if (build.connection?.hasSeenStandIn === false && isUnchanged) break;
-    }
-    return results;
-  }
-
-  /** Runs the build to compare it with its first run. */
-  async #repeat(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
-    const args = build.args.filter((each) => each !== build.fixedPart?.flag);
-    return this.#run({ ...build, args }, cwd, build.connection?.replayEnv);
-  }
-
-  async #run(
-    build: LoadedBuild,
-    cwd: string,
-    clusterEnv: EnvironmentVariables | undefined,
-  ): Promise<ProgramResult> {
+  async #run(build: LoadedBuild, cwd: string): Promise<ProgramResult> {
     const { program: path, where, connection } = build;
     const args = [...build.args, ...(connection?.args ?? [])];
     const home = join(cwd, "home");
@@ -393,7 +296,7 @@ export class Builder {
       // Helm renders in one thread. On further cores, Go's collector costs CPU time and saves no time.
       ...(build.hasTemplates && { GOMAXPROCS: "1" }),
       TZ: "UTC",
-      ...clusterEnv,
+      ...connection?.env,
     };
     const invocation = {
       path,

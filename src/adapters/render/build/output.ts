@@ -1,6 +1,6 @@
 import { type RenderedFile, withTexts } from "../../../core/manifests/render/rendered-file.ts";
 
-/** The start of a build's output that no template makes. The runs that find random parts leave it out. */
+/** The start of a build's output that no template makes. A run that only finds random parts leaves it out. */
 export interface FixedPart {
   /** The argument that prints it. */
   readonly flag: string;
@@ -12,7 +12,7 @@ export interface BuildOutput extends RenderedFile {
   readonly fixedText?: string;
 }
 
-export function withoutFixedPart(output: Buffer, fixedPart: FixedPart | undefined): Buffer {
+function withoutFixedPart(output: Buffer, fixedPart: FixedPart | undefined): Buffer {
   return output.subarray(fixedPart?.lengthIn(output));
 }
 

@@ -17,9 +17,8 @@ export const SIGNAL_KIND = { apiVersion: "pinned.lockstep.dev/v1", kind: "Signal
 /**
  * - `called`: a stand-in was called.
  * - `uncalled`: finds an object if none was. Without the API it finds nothing.
- * - `repeat`: the rest of the process only repeats the render.
  */
-type Signal = "called" | "uncalled" | "repeat";
+type Signal = "called" | "uncalled";
 
 /** The action that sends a signal. */
 export function signal(name: Signal, assignment = "$_ :="): string {

@@ -20,9 +20,6 @@ const SECRET_LENGTH_MAX = 8 * 1024;
  */
 const AGGREGATED = /application\/json;g=apidiscovery\.k8s\.io;v=\w+;as=APIGroupDiscoveryList/;
 
-/** Follows the random prefix in the requests of a run that only repeats another. */
-const REPLAY_PREFIX = "/replay";
-
 const PLACEHOLDER = Buffer.from("placeholder").toString("base64");
 
 /** Matches a request's path: the API version, then optionally a namespace, resource and name. */
@@ -55,14 +52,8 @@ export class HelmApiServer implements ClusterConnection {
   hasForeignSecrets = false;
   hasSeenStandIn = false;
   env: ClusterConnection["env"] = {};
-  replayEnv: ClusterConnection["env"] = {};
   error: Error | undefined;
   readonly #options: Options;
-  /** Whether the first run has gone on to its pinned copies. */
-  #isRepeating = false;
-  readonly #responsesByPath = new Map<string, JsonObject | undefined>();
-  readonly #replayStart = Promise.withResolvers<void>();
-  readonly startReplay: () => void = this.#replayStart.resolve;
   readonly #kindsByVersion: ReadonlyMap<string, readonly string[]>;
   /**
    * A random path prefix that keeps out other local processes. A bearer token would not work,
@@ -77,9 +68,7 @@ export class HelmApiServer implements ClusterConnection {
       response.writeHead(status, { "content-type": type }).end(JSON.stringify(body));
     }
     if (!isAllowed) return send(403);
-    const apiPath = path.slice(this.#randomPathPrefix.length);
-    const isReplay = apiPath.startsWith(`${REPLAY_PREFIX}/`);
-    this.#respond(isReplay ? apiPath.slice(REPLAY_PREFIX.length) : apiPath, isReplay).then(
+    this.#respond(path.slice(this.#randomPathPrefix.length)).then(
       (body) => send(body === undefined ? 404 : 200, body),
       (error: Error) => {
         this.error ??= error;
@@ -106,7 +95,6 @@ export class HelmApiServer implements ClusterConnection {
       HELM_DRIVER: "memory",
       HELM_MEMORY_DRIVER_DATA: devNull,
     };
-    api.replayEnv = { ...api.env, HELM_KUBEAPISERVER: url + REPLAY_PREFIX };
     return api;
   }
 
@@ -123,7 +111,7 @@ export class HelmApiServer implements ClusterConnection {
   }
 
   /** The body of the response to a GET, or `undefined` for "not found". */
-  async #respond(path: string, isReplay: boolean): Promise<JsonObject | undefined> {
+  async #respond(path: string): Promise<JsonObject | undefined> {
     if (path === "/version") return versionResponse(this.#options.capabilities.kubeVersion);
     if (path === "/api" || path === "/apis") {
       return groupListResponse(this.#kindsByVersion, path === "/api");
@@ -142,7 +130,7 @@ export class HelmApiServer implements ClusterConnection {
       namespace: decodeURIComponent(namespace),
       name: decodeURIComponent(name),
     };
-    return this.#lookUp(path, request, isReplay);
+    return this.#lookUp(request);
   }
 
   /** A `lookup` begins with this request, and its result depends on the answer. */
@@ -151,25 +139,16 @@ export class HelmApiServer implements ClusterConnection {
     return this.#kindsByVersion.get(apiVersion);
   }
 
-  async #lookUp(
-    path: string,
-    request: LookupRequest,
-    isReplay: boolean,
-  ): Promise<JsonObject | undefined> {
-    if (isReplay && !this.#isRepeating) await this.#replayStart.promise;
-    if (isReplay || this.#isRepeating) return this.#responsesByPath.get(path);
+  async #lookUp(request: LookupRequest): Promise<JsonObject | undefined> {
     const { apiVersion, kind, name } = request;
     const objects = await this.#options.lookups.read(request);
     const items = objects.map((each) => (isSecret(each) ? this.#serveSecret(each) : each));
-    const body = name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
-    this.#responsesByPath.set(path, body);
-    return body;
+    return name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
   }
 
   /** See `signal`. */
   #receiveSignal(name: string): JsonObject | undefined {
     this.hasSeenStandIn ||= name === "called";
-    this.#isRepeating ||= name === "repeat";
     return name === "uncalled" && !this.hasSeenStandIn ? SIGNAL_KIND : undefined;
   }
 

@@ -153,7 +153,6 @@ function renderRepetitions({ names, definitions, bodies }: PinnedChart): string 
   return [
     REPORT_HEAD,
     PRINT_STATE,
-    signal("repeat"),
     '{{ $base := print $.Template.BasePath "/" }}{{ $outputs := dict }}',
     `{{ $pinned := ${literalOf(definitions + executions.join(""))} }}`,
     ...redefinitions,

@@ -145,7 +145,6 @@ export class TemplateRun {
       ],
       inputs,
       hasTemplates: true,
-      isUpgrade: revision > 1,
       combine: async (files) => combineRenders(files, buildPath),
       locate,
       editFiles: async (files) =>

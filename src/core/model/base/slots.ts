@@ -44,11 +44,6 @@ export class Slots {
     this.#startTimer = startTimer;
   }
 
-  /** Whether a task would start at once. */
-  get hasFreeSlot(): boolean {
-    return this.#runningCount < this.#limits.count && this.#urgentTasks.size === 0;
-  }
-
   async run<Result>(work: () => Promise<Result>, priority?: SlotPriority): Promise<Result> {
     const release = await this.acquire(priority);
     try {
