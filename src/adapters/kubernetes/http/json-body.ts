@@ -2,6 +2,7 @@
 // its status. Its `spec` is the same each time, so that is recognised by a digest of its bytes, and parsed once.
 
 import { hash } from "node:crypto";
+import { WeakValues } from "../../../core/model/base/collections.ts";
 import { withSharedSchemas } from "../../../core/model/object/crd-schemas.ts";
 import {
   isJsonObject,
@@ -13,7 +14,6 @@ import {
 
 /** A smaller body is not worth the search. */
 const LARGE_BYTES_MIN = 16 * 1024;
-const SPECS_MAX = 10_000;
 
 // The API server writes the kind first, and ends with `spec` and `status`. These texts cannot be inside a
 // string, where quotes are escaped.
@@ -23,7 +23,7 @@ const SPEC_KEY = ',"spec":';
 const STATUS_START = ',"status":{';
 
 /** The specs by digest, for as long as anything else keeps them. */
-const specs = new Map<string, WeakRef<JsonObject>>();
+const specs = new WeakValues<JsonObject>();
 
 /** Parses a response or a watch event. `undefined` if it is not valid JSON. */
 export function parseJsonBody(bytes: Buffer): Json | undefined {
@@ -48,13 +48,12 @@ function parseAroundSpec(bytes: Buffer): JsonObject | undefined {
 
 function parseSpec(bytes: Buffer, crd: JsonObject): JsonObject | undefined {
   const digest = hash("sha256", bytes, "base64");
-  const known = specs.get(digest)?.deref();
+  const known = specs.get(digest);
   if (known !== undefined) return known;
   const parsed = { ...crd, spec: parseJson(bytes.toString()) ?? null };
   const spec = objectAt(withSharedSchemas(parsed, "sorted"), "spec");
   if (spec === undefined) return undefined;
-  if (specs.size >= SPECS_MAX) specs.clear();
   // Frozen, so that `shareEqualParts` leaves it as it is.
-  specs.set(digest, new WeakRef(Object.freeze(spec)));
+  specs.set(digest, Object.freeze(spec));
   return spec;
 }

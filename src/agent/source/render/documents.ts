@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import type { ParsedFile, ParsedManifest, SourceFile } from "../../../core/manifests/manifest.ts";
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
+import { WeakValues } from "../../../core/model/base/collections.ts";
 import { parseFileAsync } from "../../../workers/parsing.ts";
 import { INLINE_LENGTH_MAX } from "../../../workers/pool.ts";
 import { takeTurn } from "../../runtime/turns.ts";
@@ -28,8 +29,7 @@ export interface ParsedText {
 export class DocumentCache {
   /** The length of all text that was parsed. */
   parsedLength = 0;
-  readonly #byDigest = new Map<string, WeakRef<ParsedDocument>>();
-  #sizeAfterSweep = 0;
+  readonly #byDigest = new WeakValues<ParsedDocument>();
   #lengthSinceYield = 0;
 
   async parse(file: SourceFile, variables: Variables | undefined): Promise<ParsedText> {
@@ -61,7 +61,7 @@ export class DocumentCache {
       JSON.stringify([path, allowsRepeatedKeys, declaresFluxChildren]),
     );
     const digest = hash.update(text).digest("base64");
-    const known = this.#byDigest.get(digest)?.deref();
+    const known = this.#byDigest.get(digest);
     if (known !== undefined && known.variables === variables && known.profile === profile) {
       return known;
     }
@@ -75,7 +75,7 @@ export class DocumentCache {
       return undefined;
     }
     const document = { variables, profile, manifests, lineCount: countLines(text) };
-    this.#remember(digest, document);
+    this.#byDigest.set(digest, document);
     return document;
   }
 
@@ -84,15 +84,6 @@ export class DocumentCache {
     if (this.#lengthSinceYield <= INLINE_LENGTH_MAX) return;
     this.#lengthSinceYield = 0;
     await takeTurn();
-  }
-
-  #remember(digest: string, document: ParsedDocument): void {
-    this.#byDigest.set(digest, new WeakRef(document));
-    if (this.#byDigest.size <= 2 * this.#sizeAfterSweep) return;
-    for (const [key, each] of this.#byDigest) {
-      if (each.deref() === undefined) this.#byDigest.delete(key);
-    }
-    this.#sizeAfterSweep = this.#byDigest.size;
   }
 }
 

@@ -73,3 +73,20 @@ export class Index<Item, Key = string> {
     return true;
   }
 }
+
+/** Finds values by key for as long as anything else keeps them. The keys of the others go whenever the map has doubled. */
+export class WeakValues<Value extends object> {
+  readonly #byKey = new Map<string, WeakRef<Value>>();
+  #sizeAfterSweep = 0;
+
+  get(key: string): Value | undefined {
+    return this.#byKey.get(key)?.deref();
+  }
+
+  set(key: string, value: Value): void {
+    this.#byKey.set(key, new WeakRef(value));
+    if (this.#byKey.size <= 2 * this.#sizeAfterSweep) return;
+    for (const [each, ref] of this.#byKey) if (ref.deref() === undefined) this.#byKey.delete(each);
+    this.#sizeAfterSweep = this.#byKey.size;
+  }
+}

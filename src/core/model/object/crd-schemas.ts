@@ -1,6 +1,7 @@
 // The schemas of CRDs are most of the JSON of a platform. Each occurs in a manifest, in stored revisions and in
 // every state of the live object, and repeats large parts of itself. Here equal ones become one value.
 
+import { WeakValues } from "../base/collections.ts";
 import { haveSameItems } from "../base/memoize.ts";
 import { internIfLong } from "../base/text.ts";
 import {
@@ -16,7 +17,6 @@ import {
   textAt,
 } from "./json.ts";
 
-const SCHEMAS_MAX = 10_000;
 /** A part is compared with this many earlier parts of the same name. */
 const CANDIDATES_MAX = 8;
 
@@ -24,7 +24,7 @@ const CANDIDATES_MAX = 8;
 const KEYWORDS: ReadonlySet<string> = new Set(["properties", "items", "required"]);
 
 /** The last schema of each CRD and version, for as long as anything else keeps it. */
-const lastSchemas = new Map<string, WeakRef<JsonObject>>();
+const lastSchemas = new WeakValues<JsonObject>();
 
 /**
  * An equal object that shares its schemas. Other kinds are returned as they are.
@@ -49,12 +49,11 @@ export function withSharedSchemas(object: JsonObject, keyOrder: "kept" | "sorted
 }
 
 function shareSchema(key: string, schema: JsonObject, parts: SharedParts): JsonObject {
-  const last = lastSchemas.get(key)?.deref();
+  const last = lastSchemas.get(key);
   if (last !== undefined && isJsonEqual(last, schema)) return last;
   const copy = parts.copy(schema, "");
   markIfCanonical(copy);
-  if (lastSchemas.size >= SCHEMAS_MAX) lastSchemas.clear();
-  lastSchemas.set(key, new WeakRef(copy));
+  lastSchemas.set(key, copy);
   return copy;
 }
 
