@@ -405,7 +405,7 @@ function isRetriedSoon(plan: ObjectPlan, pass: PassSummaryInput): boolean {
 
 /**
  * The outcome of a planned drift action. A revert counts as done only if its write succeeded, or
- * the object was deleted for a recreate. A preview has no results, and shows the planned revert.
+ * the object was deleted for a recreate. A preview shows the planned revert.
  */
 function actionOf(
   planned: PlannedDrift,
@@ -413,7 +413,7 @@ function actionOf(
   pass: PassSummaryInput,
 ): PlannedDrift["action"] {
   if (planned.action === "contested") return actionOfContested(pass);
-  if (planned.action !== "reverted" || pass.results.size === 0) return planned.action;
+  if (planned.action !== "reverted" || pass.isPreview === true) return planned.action;
   const result = resultOf(plan, pass);
   if (result?.kind === "written" || result?.kind === "deleted") return "reverted";
   return result?.kind === "refused" ? "failed" : "open";

@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { packChart } from "../../../../src/adapters/render/build/archive.ts";
 import { pathWith, programPath } from "../../../support/real/programs.ts";
@@ -63,19 +64,12 @@ async function archiveOf(name: string, files: Readonly<Record<string, string>>):
   return { [`app/charts/${name}-1.0.0.tgz`]: await packChart(new Map(entries)) };
 }
 
-/** Renders an upgrade, and counts the processes of `helm template`. Its lookups find the given Node. */
-async function renderCounting(helm: "helm" | "helm3", files: Files, node?: object) {
+/** Renders an upgrade, and counts the processes of `helm template`. */
+async function renderCounting(helm: "helm" | "helm3", files: Files) {
   const script = `#!/bin/sh\necho "$1" >> "\${0%/*}/starts"\nexec ${programPath(helm)} "$@"\n`;
   const bin = await folderWith({ helm: script });
-  const lookups = { id: "test", isOwn: () => true, read: async () => (node ? [node] : []) };
-  const stack = await openRenderStack({
-    variables: { PATH: bin },
-    release: async () => ({ revision: 2, lookups }),
-  });
-  const result = await stack.render(files, {
-    kubeVersion: "v1.33.2",
-    apiVersions: ["v1", "v1/Node"],
-  });
+  const options = { variables: { PATH: bin }, release: async () => ({ revision: 2 }) };
+  const result = await renderOnce(files, options);
   const starts = (await readFile(join(bin, "starts"), "utf8")).match(/template/g)?.length;
   return { ...result, starts };
 }
@@ -135,28 +129,44 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(combined.files.filter(({ pinnedTexts }) => pinnedTexts)).toHaveLength(3);
   });
 
-  describe("a chart that generates a password unless its lookup finds one", () => {
-    const files = {
-      ...chartPrinting('tpl (.Files.Get "password") .'),
-      "app/password":
-        '{{ with lookup "v1" "Node" "" "a" }}{{ .word }}{{ else }}{{ randAlpha 9 }}{{ end }}',
-      "app/crds/widget.yaml": "kind: CustomResourceDefinition\n",
-    };
-
-    test.each([{}, SEPARATELY])("takes one run if it finds one, with %j", async (moreFiles) => {
-      const node = { apiVersion: "v1", kind: "Node", word: "kept" };
-      const rendered = await renderCounting(helm, { ...files, ...moreFiles }, node);
-      expect([rendered.files.length, rendered.starts]).toEqual([2, 1]);
-      expect(fieldsOf(rendered.files[1], 1)).toEqual([["kept", "kept", "kept"]]);
-    });
-
-    test("never gets a stand-in's value", async () => {
-      const rendered = await renderCounting(helm, { ...files, ...SEPARATELY });
-      expect(fieldsOf(rendered.files[1], 1)).toEqual([
-        [expect.stringMatching(/^(?!q+$|z+$)\w{9}$/), "q".repeat(9), "z".repeat(9)],
+  // On its own, the first pinned render starts early. It waits for a slow lookup, and is repeated after a very slow one.
+  test.each([
+    [0, {}],
+    [200, SEPARATELY],
+    [2_100, SEPARATELY],
+  ])(
+    "pinned renders get the same lookups of %i ms, and make no others",
+    async (delayMs, moreFiles) => {
+      const names: string[] = [];
+      const lookups = {
+        id: "test",
+        isOwn: () => true,
+        read: async ({ name }) =>
+          delay(name === "a" ? delayMs : 0, [
+            { apiVersion: "v1", kind: "Node", count: names.push(name) },
+          ]),
+      };
+      const stack = await openRenderStack({
+        variables,
+        release: async () => ({ revision: 1, lookups }),
+      });
+      const { files } = await stack.render(
+        {
+          ...chartPrinting(
+            '(lookup "v1" "Node" "" "a").count',
+            'lookup "v1" "Node" "" (randAlpha 9) | len',
+          ),
+          ...moreFiles,
+        },
+        { kubeVersion: "v1.33.2", apiVersions: ["v1", "v1/Node"] },
+      );
+      expect(names).toHaveLength(2);
+      expect(fieldsOf(files[0], 2)).toEqual([
+        ["1", "1", "1"],
+        ["3", "0", "0"],
       ]);
-    });
-  });
+    },
+  );
 });
 
 test.each<[string, string, Files]>([

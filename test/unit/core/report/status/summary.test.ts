@@ -51,11 +51,11 @@ function formatStatus({ objects, drift, refusals, inSync }: StackStatus): string
 }
 
 describe("the status of one object", () => {
-  // A row without a `result` is a preview, in which no step is executed.
   test.each<{
     readonly title: string;
     readonly plan: typeof heldPlan;
     readonly result?: StepResult;
+    readonly isPreview?: boolean;
     readonly status: string;
   }>([
     { title: "unchanged", plan: objectPlan(ID), status: "keep Ready: in sync" },
@@ -84,7 +84,13 @@ describe("the status of one object", () => {
     {
       title: "a revert in a preview is only planned",
       plan: revertPlan,
+      isPreview: true,
       status: "revert Ready, changed reverted: out of sync",
+    },
+    {
+      title: "a revert that was not sent, as in a suspended stack, leaves the drift open",
+      plan: revertPlan,
+      status: "revert Ready, changed open: out of sync",
     },
     {
       title: "a revert that was written leaves nothing to do",
@@ -126,11 +132,11 @@ describe("the status of one object", () => {
       }),
       status: "keep Ready, coowned observed: in sync",
     },
-  ])("$title: $status", ({ plan, result, status }) => {
+  ])("$title: $status", ({ plan, result, isPreview, status }) => {
     const results = resultsOf(result === undefined ? {} : { [ID]: result });
-    expect(formatStatus(summarizePass(passResultOf(planOf(plan), { results })).status)).toBe(
-      status,
-    );
+    expect(
+      formatStatus(summarizePass(passResultOf(planOf(plan), { results, isPreview })).status),
+    ).toBe(status);
   });
 
   test.each<{ readonly title: string; readonly overrides: Partial<PassSummaryInput> }>([
