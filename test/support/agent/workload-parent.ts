@@ -60,10 +60,10 @@ export function rollOut(cluster: FakeCluster, live: JsonObject): void {
  * the returned `wait` runs. The returned functions take ids as `namespace/name`.
  */
 export async function runParentWithStatefulSets(
-  ...[files, settings]: Parameters<typeof runFailingParent>
+  ...[files, settings, ...rest]: Parameters<typeof runFailingParent>
 ) {
   const gates = { progressDeadline: "30s" };
-  const agent = await runFailingParent(files, { gates, ...settings });
+  const agent = await runFailingParent(files, { gates, ...settings }, ...rest);
   const { clock, cluster } = agent;
   async function wait(forMs = 15_000): Promise<void> {
     for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += 1_000) {

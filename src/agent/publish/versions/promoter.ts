@@ -101,8 +101,9 @@ export class VersionPromoter {
   }
 
   get statusFields(): { readonly versionPromotion: VersionPromotionStatus } {
-    const { dueAtMs, hold, lack } = this.#proof ?? {};
-    const waits = this.#pullRequest ? (hold ?? lack) : "reports.pullRequest is not set";
+    const { dueAtMs, hold: ownHold, lack } = this.#proof ?? {};
+    const hold = this.#pullRequest ? ownHold : "reports.pullRequest is not set";
+    const waits = hold ?? lack;
     const versionPromotion = {
       to: this.#request.to,
       ...this.#outcome,

@@ -30,7 +30,11 @@ function cache(tag: string, environment: string) {
 }
 
 /** `web` and `mail` run here. Their production folders belong to another cluster. */
-async function start(files = {}, promote = { to: "/apps/{name}/production", after: "20s" }) {
+async function start(
+  files = {},
+  promote = { to: "/apps/{name}/production", after: "20s" },
+  ports = {},
+) {
   const agent = await runParentWithStatefulSets(
     {
       ...release("web", "1.0.0"),
@@ -44,6 +48,8 @@ async function start(files = {}, promote = { to: "/apps/{name}/production", afte
       promote,
       onFailure: {},
     },
+    undefined,
+    ports,
   );
   await agent.wait(25_000);
   function branchOf(app: string) {
@@ -63,6 +69,16 @@ async function start(files = {}, promote = { to: "/apps/{name}/production", afte
     },
   };
 }
+
+test("without a forge, the status names no time for a promotion", async () => {
+  const promote = { to: "/apps/{name}/production", after: "1h" };
+  const agent = await start({}, promote, { pullRequests: undefined });
+  expect(agent.statusOf("web")?.versionPromotion).toEqual({
+    to: "/apps/web/production",
+    state: "waiting",
+    waits: "reports.pullRequest is not set",
+  });
+});
 
 test("versions are proposed once they have been healthy for long enough, whatever another application does", async () => {
   const agent = await start();
