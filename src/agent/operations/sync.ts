@@ -1,5 +1,6 @@
 import { leaseNameOf } from "../../core/config/lease-name.ts";
 import { ClusterError, tolerate } from "../../core/model/base/errors.ts";
+import { shortCommit } from "../../core/model/base/text.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { withSignalledRefusal } from "../../core/report/status/refusal-signal.ts";
 import type { StackStatus } from "../../core/state/status/status-document.ts";
@@ -172,7 +173,7 @@ export function endWaitForHolder(
 ): StackStatus {
   const isInProgress = status?.tip === tip && !status.inSync && status.notEnforcing === undefined;
   if (isInProgress && !isStopped) return { ...status, timedOut: true };
-  const advice = explainDelay(status) ?? 'see "lockstep status", and its log';
+  const advice = explainDelay(status, tip) ?? 'see "lockstep status", and its log';
   const ending = isStopped ? "stopped" : "timed out";
   throw new ClusterError(
     "conflict",
@@ -181,9 +182,12 @@ export function endWaitForHolder(
 }
 
 /** Explains from the Lease holder's status why it has not finished. */
-function explainDelay(status: StackStatus | undefined): string | undefined {
+function explainDelay(status: StackStatus | undefined, tip: string): string | undefined {
   if (status?.notEnforcing !== undefined) {
     return `it is ${explainNotEnforcing(status.notEnforcing)}`;
+  }
+  if (status !== undefined && status.tip !== tip) {
+    return `it has not reported on ${shortCommit(tip)} yet, and fetches only on its schedule or after a webhook`;
   }
   for (const { id, cause, conditions } of withoutReady(status?.objects ?? [])) {
     const reason = cause === undefined ? conditions[0]?.message : explainCause(cause);

@@ -21,7 +21,7 @@ export const ON_STACK = {
 
 export const ON_REQUIRED_STACK = {
   ...ON_STACK,
-  argument: ["[stack]", "the name of the stack"],
+  argument: ["[stack]", "the name of the stack; required, here or with --stack"],
   requires: "<stack>",
 } as const;
 

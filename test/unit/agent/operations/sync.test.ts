@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { syncStack } from "../../../../src/agent/operations/sync.ts";
+import { endWaitForHolder, syncStack } from "../../../../src/agent/operations/sync.ts";
 import { pause } from "../../../../src/agent/runtime/timers.ts";
+import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts";
 import { parseRollouts } from "../../../../src/core/state/records/rollout-history.ts";
 import type { LeaseState } from "../../../../src/ports/lease-port.ts";
 import { FakeLeases } from "../../../support/agent/fake-leases.ts";
@@ -109,4 +110,10 @@ test.each([false, true])("a sync records its rollout (one pass: %s)", async (isO
   expect(parseRollouts(stateText(fake.cluster, "shop", "rollouts"))).toMatchObject([
     { commit, outcome: isOnePass ? "in-progress" : "succeeded" },
   ]);
+});
+
+test("a wait that ends before the agent's next poll says so", () => {
+  const status = { ...emptyStatus("shop"), tip: "a".repeat(40) };
+  const wait = { stack: "shop", tip: "b".repeat(40), holder: "agent", isStopped: false };
+  expect(() => endWaitForHolder(status, wait)).toThrow(/has not reported on bbbbbbb yet/);
 });
