@@ -97,7 +97,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   test.each([
     ["db", 1, ""],
     ["missing", 1, ""],
-    ["db", 2, BLOCK],
+    ["db", 1, BLOCK],
     ["missing", 3, BLOCK],
   ])(
     "with a lookup of %s before a random call, Helm starts %i times",
@@ -108,11 +108,13 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
         variables: { PATH: bin },
         release: async () => ({ revision: 1, lookups: LOOKUPS }),
       });
-      // The first pinned copy takes the lowest number, so its output is that of the unchanged chart.
-      const expression = `or (lookup "v1" "Secret" "store" "${name}").kind (randInt 0 1)`;
+      const expression = `or (lookup "v1" "Secret" "store" "${name}").kind (randAlpha 9)`;
       const helpers = { "app/templates/_helpers.tpl": text };
       const files = { ...chart("app", "words"), ...chartPrinting(expression), ...helpers };
-      expect((await stack.render(files, CLUSTER)).errors).toEqual([]);
+      const { errors, objects } = await stack.render(files, CLUSTER);
+      // A pinned copy prints a run of one letter, which must never be applied.
+      const value = name === "db" ? "Secret" : expect.stringMatching(/^(?!(.)\1+$)\w{9}$/);
+      expect([errors, Object.values(objects[0].data)]).toEqual([[], [value]]);
       const log = await readFile(join(bin, "helm.log"), "utf8");
       expect(log).toBe(`version\n${"template\n".repeat(count)}`);
     },

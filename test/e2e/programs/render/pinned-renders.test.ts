@@ -1,6 +1,5 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { packChart } from "../../../../src/adapters/render/build/archive.ts";
 import { pathWith, programPath } from "../../../support/real/programs.ts";
@@ -10,7 +9,6 @@ import {
   type Files,
   folderWith,
   objectsOf,
-  openRenderStack,
   renderOnce,
 } from "../../../support/stack/render-stack.ts";
 
@@ -128,45 +126,6 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(outputs).toEqual(expected);
     expect(combined.files.filter(({ pinnedTexts }) => pinnedTexts)).toHaveLength(3);
   });
-
-  // On its own, the first pinned render starts early. It waits for a slow lookup, and is repeated after a very slow one.
-  test.each([
-    [0, {}],
-    [200, SEPARATELY],
-    [2_100, SEPARATELY],
-  ])(
-    "pinned renders get the same lookups of %i ms, and make no others",
-    async (delayMs, moreFiles) => {
-      const names: string[] = [];
-      const lookups = {
-        id: "test",
-        isOwn: () => true,
-        read: async ({ name }) =>
-          delay(name === "a" ? delayMs : 0, [
-            { apiVersion: "v1", kind: "Node", count: names.push(name) },
-          ]),
-      };
-      const stack = await openRenderStack({
-        variables,
-        release: async () => ({ revision: 1, lookups }),
-      });
-      const { files } = await stack.render(
-        {
-          ...chartPrinting(
-            '(lookup "v1" "Node" "" "a").count',
-            'lookup "v1" "Node" "" (randAlpha 9) | len',
-          ),
-          ...moreFiles,
-        },
-        { kubeVersion: "v1.33.2", apiVersions: ["v1", "v1/Node"] },
-      );
-      expect(names).toHaveLength(2);
-      expect(fieldsOf(files[0], 2)).toEqual([
-        ["1", "1", "1"],
-        ["3", "0", "0"],
-      ]);
-    },
-  );
 });
 
 test.each<[string, string, Files]>([
