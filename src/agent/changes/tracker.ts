@@ -251,6 +251,9 @@ export class ChangeTracker {
 
   #identify(checkout: RenderedContent, config = this.#setup.config): Rendered {
     const { ports, workingSet } = this.#setup;
-    return { id: workingSet.call(contentIdOf, checkout, config, ports.digest), checkout };
+    return {
+      id: workingSet.call(contentIdOf, checkout, config, ports.digest, workingSet),
+      checkout,
+    };
   }
 }

@@ -203,7 +203,9 @@ export class SourceTracker {
   /** The id of the active revision's content, by which an approval or a form names it. */
   get contentKey(): string | undefined {
     const { config, ports, workingSet } = this.#setup;
-    return this.active && workingSet.call(contentIdOf, this.active, config, ports.digest);
+    return (
+      this.active && workingSet.call(contentIdOf, this.active, config, ports.digest, workingSet)
+    );
   }
 
   /** For a child: the commit of its parent that last changed it. `undefined` until its tip has been examined. */

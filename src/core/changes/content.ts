@@ -10,7 +10,7 @@ import type { Footprint } from "../manifests/files/footprint.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";
 import type { Digest } from "../model/base/digest.ts";
-import { memoize, memoizeScan } from "../model/base/memoize.ts";
+import { type Memos, memoize, memoizeScan } from "../model/base/memoize.ts";
 import { canonicalText } from "../model/object/json.ts";
 import { annotationOf } from "../model/object/live-object.ts";
 import { objectKey } from "../model/object/object-id.ts";
@@ -30,11 +30,12 @@ export function contentIdOf(
   { declarations, desired: { manifests } }: RenderedContent,
   config: StackConfig,
   digest: Digest,
+  memos: Memos,
 ): string {
   const content = [
     listSettings(config),
     config.parent?.isRemoved,
-    createContentDigest(digest)(manifests),
+    memos.call(createContentDigest, digest)(manifests),
     // The digest of a rendered manifest leaves out its mode.
     manifests.map(({ body }) => annotationOf(body, CONTROL_KEYS.mode)),
     declarations && digestDeclarations(declarations, digest),

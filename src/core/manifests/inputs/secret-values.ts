@@ -210,10 +210,14 @@ export class SecretValues {
 
 /** The strings and numbers in a value. */
 export function scalarStringsOf(value: Json | undefined): readonly string[] {
-  if (value === undefined || value === null || typeof value === "boolean") return [];
-  return typeof value === "object"
-    ? Object.values(value).flatMap(scalarStringsOf)
-    : [String(value)];
+  const texts: string[] = [];
+  function collect(each: Json | undefined): void {
+    if (typeof each === "string" || typeof each === "number") texts.push(String(each));
+    if (typeof each !== "object" || each === null) return;
+    for (const member of Object.values(each)) collect(member);
+  }
+  collect(value);
+  return texts;
 }
 
 function keysOf(value: Json | undefined): readonly string[] {

@@ -199,7 +199,7 @@ function listReaders(
   const { newest, nowMs, snapshot } = writes;
   return [...snapshot.rollouts].flatMap(([id, rollout]) => {
     if (!snapshot.members.has(id) || !mayRunPods(id)) return [];
-    const sources = listReadSources(rollout);
+    const sources = snapshot.memos.call(listReadSources, rollout);
     const read = changed.filter((each) => sources.has(each));
     const sourceId = read.find((each) => sources.get(each) === false) ?? read[0];
     if (sourceId === undefined) return [];

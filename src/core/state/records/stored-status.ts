@@ -14,6 +14,9 @@ import { withoutReady } from "../status/status-predicates.ts";
  */
 export const STATE_BYTES_MAX = 1_000_000;
 
+/** The status leaves room for the other values, because making room means parsing it again in each write. */
+const STATUS_BYTES_MAX = 600_000;
+
 /** A status without its lists is kept up to this size even if there is no room, because it has the verdict. */
 const SUMMARY_BYTES_MAX = 100_000;
 
@@ -22,7 +25,7 @@ const OBJECT_BYTES_MIN = 140;
 
 /** Serializes the status for the state ConfigMap. */
 export function renderStatusText(status: Masked<StackStatus>): string {
-  return fitStatus(status, STATE_BYTES_MAX);
+  return fitStatus(status, STATUS_BYTES_MAX);
 }
 
 /** Reduces a serialized status to the room that the other keys leave. */

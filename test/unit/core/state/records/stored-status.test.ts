@@ -57,8 +57,8 @@ describe("the stored status", () => {
     ]).toEqual([true, false]);
   });
 
-  test("drops ready objects first when it is too large, and keeps held ones", () => {
-    const status = stackStatus({ objects: [...manyObjects(5_000, "Ready", ""), heldObject] });
+  test("drops ready objects first when it leaves the other keys little room, and keeps held ones", () => {
+    const status = stackStatus({ objects: [...manyObjects(3_500, "Ready", ""), heldObject] });
     expect(storeAndRead(status)?.objects).toEqual([heldObject]);
   });
 
