@@ -46,9 +46,10 @@ describeReal("the cost of a chart with CRDs, subcharts and a generated password"
     await stack.commit(Object.fromEntries(files));
     expect(await stack.sync()).toMatchObject({ inSync: true });
     // The plain render and two pinned ones, although the chart's own APIs have arrived meanwhile.
+    // The last one leaves out the CRDs, because its output is only compared.
     const runs = takeRuns();
     expect([runs.length, runs.filter((args) => args.includes("--include-crds")).length]).toEqual([
-      3, 1,
+      3, 2,
     ]);
     const installedLength = parsedLengthOf(stack);
     const chartLength = files.reduce((sum, [, text]) => sum + text.length, 0);
@@ -65,7 +66,7 @@ describeReal("the cost of a chart with CRDs, subcharts and a generated password"
     const mark = await auditMark();
     await annotate("second");
     // `lookup` finds the password, so one pinned render is enough.
-    expect(takeRuns()).toHaveLength(2);
+    expect(takeRuns()).toHaveLength(1);
     expect((parsedLengthOf(stack) - installedLength) / chartLength).toBeLessThan(0.03);
     const patched = (await auditSince(mark, { user: stack.user.name }))
       .filter(({ verb, namespace }) => verb === "patch" && namespace !== stack.agentNamespace)

@@ -113,8 +113,11 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       const files = { ...chart("app", "words"), ...chartPrinting(expression), ...helpers };
       const { errors, objects } = await stack.render(files, CLUSTER);
       // A pinned copy prints a run of one letter, which must never be applied.
-      const value = name === "db" ? "Secret" : expect.stringMatching(/^(?!(.)\1+$)\w{9}$/);
-      expect([errors, Object.values(objects[0].data)]).toEqual([[], [value]]);
+      const value = name === "db" ? /^Secret$/ : /^(?!(.)\1+$)\w{9}$/;
+      expect([errors, Object.values(objects[0].data)]).toEqual([
+        [],
+        [expect.stringMatching(value)],
+      ]);
       const log = await readFile(join(bin, "helm.log"), "utf8");
       expect(log).toBe(`version\n${"template\n".repeat(count)}`);
     },
