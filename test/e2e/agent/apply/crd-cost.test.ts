@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { countByteWork } from "../../../support/agent/byte-work.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
@@ -9,15 +10,15 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
 
 /** Counts the calls of `JSON.parse` and `JSON.stringify` on this thread whose JSON is large and has the text. */
-async function countJsonCalls(text: string, work: () => Promise<unknown>): Promise<JsonObject> {
+async function countJsonCalls(text: string, work: () => Promise<object>): Promise<JsonObject> {
   const [parse, stringify] = [vi.spyOn(JSON, "parse"), vi.spyOn(JSON, "stringify")];
   function count(texts: readonly unknown[]): number {
     return texts.filter((each) => String(each).length > 16_384 && String(each).includes(text))
       .length;
   }
   try {
-    await work();
     return {
+      ...(await work()),
       parses: count(parse.mock.calls.map(([each]) => each)),
       serializations: count(stringify.mock.results.map(({ value }) => value)),
     };
@@ -37,9 +38,11 @@ describeReal("a large CRD", () => {
     await stack.commit(manifestFiles(largeCrd(group, "second description")));
     const mark = await auditMark();
 
-    const jsonCalls = await countJsonCalls("second description", async () => {
-      expect((await stack.sync()).inSync).toBe(true);
-    });
+    const counts = await countJsonCalls("second description", async () =>
+      countByteWork("second description", async () => {
+        expect((await stack.sync()).inSync).toBe(true);
+      }),
+    );
 
     const entries = await auditSince(mark, { user: stack.user.name, includesRevisions: true });
     const crdRequests = entries.filter(({ resource }) => resource === "customresourcedefinitions");
@@ -52,6 +55,6 @@ describeReal("a large CRD", () => {
     // The revision is stored once. How often the state is stored depends on time, so tests with a fake clock count that.
     expect(entries.filter(({ resource }) => resource === "secrets")).toHaveLength(1);
     // One serialization is for the roles that the test installs.
-    expect(jsonCalls).toEqual({ parses: 1, serializations: 13 });
+    expect(counts).toEqual({ parses: 1, serializations: 13, digests: 9, compressions: 1 });
   });
 });

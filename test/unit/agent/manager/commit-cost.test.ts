@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { Renderer } from "../../../../src/ports/renderer.ts";
+import { countByteWork } from "../../../support/agent/byte-work.ts";
 import { CHART_RENDERER } from "../../../support/agent/chart-renderer.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -28,13 +29,16 @@ async function countCommit(filesOf: (x: string) => Record<string, string>, setti
   const agent = await runParent(filesOf("old"), settings, manager);
   await clock.advance(10_000);
   renders = cluster.requests.length = passes.length = 0;
-  await agent.push(filesOf("new"));
+  const byteWork = await countByteWork("changed-value", async () =>
+    agent.push(filesOf("changed-value")),
+  );
   const stateWrites = cluster.requests.filter((line) => line.startsWith("apply ConfigMap/agents/"));
   return {
     passes: passes.length,
     requests: cluster.requests.length,
     stateWrites: stateWrites.length,
     renders,
+    ...byteWork,
   };
 }
 
@@ -42,7 +46,14 @@ test("the cost of a commit to one object", async () => {
   const counts = await countCommit((x) => ({ "clusters/prod/a.yaml": configMapText("a", x) }), {
     children: undefined,
   });
-  expect(counts).toEqual({ passes: 3, requests: 6, stateWrites: 3, renders: 0 });
+  expect(counts).toEqual({
+    passes: 3,
+    requests: 6,
+    stateWrites: 3,
+    renders: 0,
+    digests: 8,
+    compressions: 1,
+  });
 });
 
 test("the cost of a commit to a HelmRelease's values, with that of its parent", async () => {
@@ -50,5 +61,12 @@ test("the cost of a commit to a HelmRelease's values, with that of its parent", 
     (x) => ({ ...FLUX_SOURCES, "clusters/prod/db.yaml": helmRelease("db", { values: { x } }) }),
     FLUX_PARENT,
   );
-  expect(counts).toEqual({ passes: 7, requests: 18, stateWrites: 5, renders: 1 });
+  expect(counts).toEqual({
+    passes: 7,
+    requests: 18,
+    stateWrites: 5,
+    renders: 1,
+    digests: 23,
+    compressions: 4,
+  });
 });
