@@ -187,7 +187,7 @@ function explainDelay(status: StackStatus | undefined, tip: string): string | un
     return `it is ${explainNotEnforcing(status.notEnforcing)}`;
   }
   if (status !== undefined && status.tip !== tip) {
-    return `it has not reported on ${shortCommit(tip)} yet, and fetches only on its schedule or after a webhook`;
+    return `it has not reported on ${shortCommit(tip)} yet, and may find it only at its next poll`;
   }
   for (const { id, cause, conditions } of withoutReady(status?.objects ?? [])) {
     const reason = cause === undefined ? conditions[0]?.message : explainCause(cause);

@@ -4,7 +4,7 @@
 
 import { PIN_SETS, type PinSet, pinnedGroupsOf } from "./pinned-functions.ts";
 
-/** A call with more deeply nested arguments is left as it is. */
+/** A call with more deeply nested arguments is left as it is, so it may not be recognized as random. */
 const PARENTHESES_MAX = 12;
 const CALLS_PER_ACTION_MAX = 200;
 

@@ -74,7 +74,7 @@ export class Index<Item, Key = string> {
   }
 }
 
-/** Finds values by key for as long as anything else keeps them. The keys of the others go whenever the map has doubled. */
+/** A map that does not keep its values in memory. The keys of collected values are removed whenever it has doubled. */
 export class WeakValues<Value extends object> {
   readonly #byKey = new Map<string, WeakRef<Value>>();
   #sizeAfterSweep = 0;
