@@ -250,9 +250,9 @@ export class ChangeTracker {
   }
 
   #identify(checkout: RenderedContent, config = this.#setup.config): Rendered {
-    const { ports, workingSet } = this.#setup;
+    const { digestManifests, ports, workingSet } = this.#setup;
     return {
-      id: workingSet.call(contentIdOf, checkout, config, ports.digest, workingSet),
+      id: workingSet.call(contentIdOf, checkout, config, ports.digest, digestManifests),
       checkout,
     };
   }

@@ -1,4 +1,5 @@
 import { profileOf } from "../../core/catalogue/profiles/profiles.ts";
+import { type ContentDigest, createContentDigest } from "../../core/changes/content.ts";
 import type { Declarations } from "../../core/children/declarations/declarations.ts";
 import { AccessPolicy, mayOverlap } from "../../core/config/access/policy.ts";
 import {
@@ -145,6 +146,8 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
     overrides?: Partial<Pick<SetupOptions, "stacks" | "openOtherSource" | "openRenderers">>,
   ) => StackSetup;
   readonly proposalRules: ProposalRules;
+  /** Digests each list of manifests once, for all parts of the stack. */
+  readonly digestManifests: ContentDigest;
   /** What only speeds up the next pass, such as the last plan. It may be cleared between any two passes. */
   readonly workingSet: Memos;
   /** The same for the next render: the renderers, and the files that they have parsed. */
@@ -291,6 +294,7 @@ export function createSetup(
       cluster: scopedClusterOf(stack),
       agentCluster: fenceCluster(options.ports.cluster, term),
     },
+    digestManifests: createContentDigest(options.ports.digest),
     workingSet: new Memos(),
     renderSet,
     logins: {},

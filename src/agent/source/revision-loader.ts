@@ -44,7 +44,6 @@ interface Deps {
 export class RevisionLoader {
   readonly #setup: StackSetup;
   readonly #deps: Deps;
-  readonly #digestContent: (manifests: readonly Manifest[]) => string;
   readonly #digestWithoutTests: (manifests: readonly Manifest[]) => string | undefined;
   /** Once this process has rendered the tip, its cache of files is cheaper than the store. */
   hasRenderedTip = false;
@@ -52,7 +51,6 @@ export class RevisionLoader {
   constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
     this.#deps = deps;
-    this.#digestContent = createContentDigest(setup.ports.digest);
     this.#digestWithoutTests = memoize((manifests: readonly Manifest[]) => {
       const others = withoutSideHooks(manifests);
       return others === manifests ? undefined : createContentDigest(setup.ports.digest)(others);
@@ -66,7 +64,7 @@ export class RevisionLoader {
 
   /** The `content` of a rollout without manifests, such as that of a removed child. */
   get emptyContent(): string {
-    return createContentDigest(this.#setup.ports.digest)([]);
+    return this.#setup.digestManifests([]);
   }
 
   /** The digest that a rollout's record stores as `content`. */
@@ -74,7 +72,7 @@ export class RevisionLoader {
     // A rollout that was recorded without its tests keeps its content.
     const untested = this.#digestWithoutTests(manifests);
     const isRecorded = untested !== undefined && untested === this.#deps.state.rollouts[0]?.content;
-    return isRecorded ? untested : this.#digestContent(manifests);
+    return isRecorded ? untested : this.#setup.digestManifests(manifests);
   }
 
   /**

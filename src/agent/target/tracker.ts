@@ -202,9 +202,10 @@ export class SourceTracker {
 
   /** The id of the active revision's content, by which an approval or a form names it. */
   get contentKey(): string | undefined {
-    const { config, ports, workingSet } = this.#setup;
+    const { config, digestManifests, ports, workingSet } = this.#setup;
     return (
-      this.active && workingSet.call(contentIdOf, this.active, config, ports.digest, workingSet)
+      this.active &&
+      workingSet.call(contentIdOf, this.active, config, ports.digest, digestManifests)
     );
   }
 

@@ -10,7 +10,7 @@ import type { Footprint } from "../manifests/files/footprint.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../model/base/control-keys.ts";
 import type { Digest } from "../model/base/digest.ts";
-import { type Memos, memoize, memoizeScan } from "../model/base/memoize.ts";
+import { memoize, memoizeScan } from "../model/base/memoize.ts";
 import { canonicalText } from "../model/object/json.ts";
 import { annotationOf } from "../model/object/live-object.ts";
 import { objectKey } from "../model/object/object-id.ts";
@@ -30,12 +30,12 @@ export function contentIdOf(
   { declarations, desired: { manifests } }: RenderedContent,
   config: StackConfig,
   digest: Digest,
-  memos: Memos,
+  digestManifests: ContentDigest,
 ): string {
   const content = [
     listSettings(config),
     config.parent?.isRemoved,
-    memos.call(createContentDigest, digest)(manifests),
+    digestManifests(manifests),
     // The digest of a rendered manifest leaves out its mode.
     manifests.map(({ body }) => annotationOf(body, CONTROL_KEYS.mode)),
     declarations && digestDeclarations(declarations, digest),
@@ -65,8 +65,10 @@ function listSettings(config: StackConfig): object {
 /** From this many objects on, their text is kept, so that a commit serializes only what it changes. */
 const KEPT_TEXT_COUNT_MIN = 500;
 
-/** Returns the function that digests manifests. A rollout's record stores its result as `content`. */
-export function createContentDigest(digest: Digest): (manifests: readonly Manifest[]) => string {
+/** A rollout's record stores the result as `content`. */
+export type ContentDigest = (manifests: readonly Manifest[]) => string;
+
+export function createContentDigest(digest: Digest): ContentDigest {
   const describeSlices = memoizeScan((slice: readonly Manifest[]) => [describeManifests(slice)]);
   return memoize((manifests: readonly Manifest[]) => {
     const isSmall = manifests.length < KEPT_TEXT_COUNT_MIN;

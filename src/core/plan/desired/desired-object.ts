@@ -9,7 +9,7 @@ import {
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
-import type { Memos } from "../../model/base/memoize.ts";
+import { type Memos, memoize } from "../../model/base/memoize.ts";
 import { canonicalText, type JsonObject, objectAt } from "../../model/object/json.ts";
 import { formatMarks, type RestartMarks, withMarks } from "../../rollout/restart/marks.ts";
 import type { StackRules } from "../model/snapshot.ts";
@@ -48,8 +48,27 @@ export function buildDesiredObject(
   manifest: Manifest,
   { rules, revision, digest, memos }: DesiredInputs,
 ): DesiredObject {
-  const hashes = memos.call(hashBody, manifest.body, manifest.digest, rules, digest);
-  return memos.call(toDesiredObject, manifest, rules, revision, hashes);
+  const hash = memos.call(createHasher, digest, rules.name, rules.applySetId, ...rules.skipLabels);
+  return memos.call(
+    toDesiredObject,
+    manifest,
+    rules,
+    revision,
+    hash(manifest.body, manifest.digest),
+  );
+}
+
+type LabelRules = Pick<StackRules, "name" | "applySetId" | "skipLabels">;
+
+/** Takes the rules by value, so that its results outlast a change of other settings, such as Helm values. */
+function createHasher(
+  digest: Digest,
+  name: string,
+  applySetId: string,
+  ...skipLabels: readonly string[]
+): (body: JsonObject, manifestDigest: Manifest["digest"]) => Hashes {
+  const rules = { name, applySetId, skipLabels };
+  return memoize((body, manifestDigest) => hashBody(body, manifestDigest, rules, digest));
 }
 
 type Hashes = Pick<DesiredObject, "hash" | "createdHash">;
@@ -57,7 +76,7 @@ type Hashes = Pick<DesiredObject, "hash" | "createdHash">;
 export function hashBody(
   body: JsonObject,
   manifestDigest: Manifest["digest"],
-  rules: StackRules,
+  rules: LabelRules,
   digest: Digest,
 ): Hashes {
   const hash = digest(canonicalText(withStackLabels(body, rules)));
@@ -81,7 +100,7 @@ function toDesiredObject(
 }
 
 /** Adds the labels that mark an object as a member of the stack. */
-export function withStackLabels(body: JsonObject, rules: StackRules): JsonObject {
+export function withStackLabels(body: JsonObject, rules: LabelRules): JsonObject {
   return withMetadata(withoutControlKeys(body, rules), "labels", {
     [CONTROL_KEYS.stack]: rules.name,
     [CONTROL_KEYS.partOf]: rules.applySetId,
@@ -102,7 +121,7 @@ export function withRevisionAnnotations(
  * Removes the mode annotation, so that changing only the mode causes no apply, and the skip labels,
  * which count only on live objects.
  */
-function withoutControlKeys(body: JsonObject, { skipLabels }: StackRules): JsonObject {
+function withoutControlKeys(body: JsonObject, { skipLabels }: LabelRules): JsonObject {
   const withoutMode = withoutKeys(body, "annotations", [CONTROL_KEYS.mode]);
   return withoutKeys(withoutMode, "labels", skipLabels);
 }

@@ -13,18 +13,17 @@ export function markedReleaseOf(rules: StackRules): StackRules["recordedRelease"
  *
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/action/validate.go
  */
-export function withHelmMarks(manifest: Manifest, rules: StackRules): Manifest {
+export function withHelmMarks(manifest: Manifest, name: string, namespace: string): Manifest {
   const { body, hook, rendering } = manifest;
-  const release = markedReleaseOf(rules);
   const isMainObject =
     hook === undefined && rendering?.isInRelease === true && !rendering.isChartCrd;
-  if (release === undefined || !isMainObject) return manifest;
+  if (!isMainObject) return manifest;
   const labelled = withMetadata(body, "labels", { "app.kubernetes.io/managed-by": "Helm" });
   return {
     ...manifest,
     body: withMetadata(labelled, "annotations", {
-      "meta.helm.sh/release-name": release.name,
-      "meta.helm.sh/release-namespace": release.namespace,
+      "meta.helm.sh/release-name": name,
+      "meta.helm.sh/release-namespace": namespace,
     }),
   };
 }

@@ -46,10 +46,11 @@ export function withoutUnmanagedPaths(
   live: JsonObject | undefined,
   unmanaged: UnmanagedPaths,
 ): DesiredWithoutUnmanaged {
+  const release = markedReleaseOf(inputs.rules);
   const manifest =
-    markedReleaseOf(inputs.rules) === undefined
+    release === undefined
       ? inGit
-      : inputs.memos.call(withHelmMarks, inGit, inputs.rules);
+      : inputs.memos.call(withHelmMarks, inGit, release.name, release.namespace);
   const fullDesired = buildDesiredObject(manifest, inputs);
   if (
     unmanaged.paths.length === 0 &&

@@ -9,8 +9,12 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
-/** Counts the work from a commit that changes one value until all stacks are at rest. */
-async function countCommit(filesOf: (x: string) => Record<string, string>, settings: JsonObject) {
+/** Counts the work from a commit that changes one value until all stacks are at rest, and that on `watched` text. */
+async function countCommit(
+  filesOf: (x: string) => Record<string, string>,
+  settings: JsonObject,
+  watched = "changed-value",
+) {
   let renders = 0;
   const renderer: Renderer = {
     ...CHART_RENDERER,
@@ -18,7 +22,9 @@ async function countCommit(filesOf: (x: string) => Record<string, string>, setti
       const job = await CHART_RENDERER.prepare(...args);
       async function run(): ReturnType<typeof job.run> {
         renders += 1;
-        return job.run();
+        const [file, ...others] = await job.run();
+        const text = configMapText("b", "same-value");
+        return [file, { ...file, path: file.path.replace("a.yaml", "b.yaml"), text }, ...others];
       }
       return { ...job, chartKey: job.key, run };
     },
@@ -29,9 +35,7 @@ async function countCommit(filesOf: (x: string) => Record<string, string>, setti
   const agent = await runParent(filesOf("old"), settings, manager);
   await clock.advance(10_000);
   renders = cluster.requests.length = passes.length = 0;
-  const byteWork = await countByteWork("changed-value", async () =>
-    agent.push(filesOf("changed-value")),
-  );
+  const byteWork = await countByteWork(watched, async () => agent.push(filesOf("changed-value")));
   const stateWrites = cluster.requests.filter((line) => line.startsWith("apply ConfigMap/agents/"));
   return {
     passes: passes.length,
@@ -51,22 +55,35 @@ test("the cost of a commit to one object", async () => {
     requests: 6,
     stateWrites: 3,
     renders: 0,
-    digests: 8,
+    parses: 0,
+    serializations: 4,
+    copies: 1,
+    digests: 7,
     compressions: 1,
   });
 });
 
+function releaseFilesOf(x: string): Record<string, string> {
+  return { ...FLUX_SOURCES, "clusters/prod/db.yaml": helmRelease("db", { values: { x } }) };
+}
+
 test("the cost of a commit to a HelmRelease's values, with that of its parent", async () => {
-  const counts = await countCommit(
-    (x) => ({ ...FLUX_SOURCES, "clusters/prod/db.yaml": helmRelease("db", { values: { x } }) }),
-    FLUX_PARENT,
-  );
-  expect(counts).toEqual({
+  expect(await countCommit(releaseFilesOf, FLUX_PARENT)).toEqual({
     passes: 7,
     requests: 18,
     stateWrites: 5,
     renders: 1,
+    parses: 2,
+    serializations: 24,
+    copies: 11,
     digests: 23,
     compressions: 4,
+  });
+});
+
+test("new values digest an unchanged object only to recognize it, and in the stored parts that it shares", async () => {
+  expect(await countCommit(releaseFilesOf, FLUX_PARENT, "same-value")).toMatchObject({
+    parses: 0,
+    digests: 3,
   });
 });
