@@ -244,10 +244,8 @@ export function createSetup(
     const cluster = isFenced ? fenceCluster(unfenced, term) : unfenced;
     // Members may also be in the agent's namespace. The inventory does not say so, because an
     // ApplySet leaves out the namespace of its parent object, the state ConfigMap.
-    return new ScopedCluster(cluster, new AccessPolicy(latestConfig, each), [
-      each.namespace,
-      stateId.namespace,
-    ]);
+    const namespaces = [each.namespace, stateId.namespace];
+    return new ScopedCluster(cluster, new AccessPolicy(latestConfig, each), namespaces);
   }
   const [renderSet, background] = [new Memos(), new BackgroundWork()];
   return {

@@ -245,7 +245,8 @@ export class Builder {
 
   /**
    * Runs the build on its files, and on their pinned copies if it may be random. A copy goes first: if it
-   * calls no stand-in, it has printed what the files would, and one run is enough.
+   * calls no stand-in, it has printed what the files would, and one run is enough. A call shows on the connection
+   * or, without one, as a failure.
    *
    * A chart may reject a pinned value. A second run of its files then replaces the copies. It shows
    * which fields are random, but not which of their parts.
@@ -254,15 +255,16 @@ export class Builder {
    */
   async #runSeparately(build: LoadedBuild, known?: ProgramResult): Promise<Runs["results"]> {
     const { args, connection, files, fixedPart, isRandom } = build;
-    const [lowCopy, highCopy] = isRandom ? await makePinnedCopies(files) : [];
+    const copies = isRandom ? await makePinnedCopies(files) : undefined;
     const argsToCompare = args.filter((each) => each !== fixedPart?.flag);
     return this.#inFolder(build, async (run) => {
-      if (lowCopy === undefined || highCopy === undefined) return [await run(files)];
-      const low = await run(lowCopy);
-      if (low.ok && connection?.hasSeenStandIn === false) return [known ?? low];
+      if (copies === undefined) return [await run(files)];
+      const first = await run(connection ? copies.low : copies.failing);
+      if (first.ok && connection?.hasSeenStandIn !== true) return [known ?? first];
       const plain = known ?? (await run(files));
       if (!plain.ok) return [plain];
-      const high = low.ok ? await run(highCopy, argsToCompare) : low;
+      const low = connection ? first : await run(copies.low, argsToCompare);
+      const high = low.ok ? await run(copies.high, argsToCompare) : low;
       return high.ok ? [plain, low, high] : [plain, await run(files, argsToCompare)];
     });
   }

@@ -6,12 +6,17 @@ import { pinCalls, renderPinnedHelpers } from "./random-calls.ts";
 /** Named templates are global, so this file also serves the chart's archived dependencies. */
 const HELPERS_PATH = "templates/_lockstep-pinned.tpl";
 
-/**
- * Two copies of a build's files, in which the random functions of all charts return constants. The
- * copies differ only in those constants, so their outputs differ only in what is random. Files that
- * need no change keep their buffer.
- */
-export async function makePinnedCopies(files: Files): Promise<readonly Files[]> {
+/** Copies of a build's files that differ only in what the random functions of all charts do. */
+interface PinnedCopies {
+  /** These two return constants, so their outputs differ only in what is random. */
+  readonly low: Files;
+  readonly high: Files;
+  /** This one fails at the first call. */
+  readonly failing: Files;
+}
+
+/** Files that need no change keep their buffer. */
+export async function makePinnedCopies(files: Files): Promise<PinnedCopies> {
   const pinnedFiles = await replaceChartFiles(files, isTemplate, async (bytes) => {
     // With latin1, bytes that are not UTF-8 survive.
     const text = bytes.toString("latin1");
@@ -21,10 +26,16 @@ export async function makePinnedCopies(files: Files): Promise<readonly Files[]> 
   const helperPaths = [...files.keys()]
     .filter((path) => path.endsWith("/Chart.yaml"))
     .map((path) => path.replace(/Chart\.yaml$/, HELPERS_PATH));
-  return PIN_SETS.map((set) => {
-    const helpers = Buffer.from(renderPinnedHelpers(set));
-    return new Map([...pinnedFiles, ...helperPaths.map((path) => [path, helpers] as const)]);
-  });
+  function copyWith(helpers: string): Files {
+    const bytes = Buffer.from(helpers);
+    return new Map([...pinnedFiles, ...helperPaths.map((path) => [path, bytes] as const)]);
+  }
+  const [low, high] = PIN_SETS;
+  return {
+    low: copyWith(renderPinnedHelpers(low)),
+    high: copyWith(renderPinnedHelpers(high)),
+    failing: copyWith(renderPinnedHelpers(low, '{{ fail "random" }}')),
+  };
 }
 
 /** A `templates` folder that is not beside a Chart.yaml holds data, which a chart may print. */

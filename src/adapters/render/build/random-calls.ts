@@ -4,7 +4,7 @@
 
 import { PIN_SETS, type PinSet, pinnedGroupsOf } from "./pinned-functions.ts";
 
-/** A call with more deeply nested arguments is left as it is, so it may not be recognized as random. */
+/** A call beyond these limits becomes `UNPINNED_CALL`. */
 const PARENTHESES_MAX = 12;
 const CALLS_PER_ACTION_MAX = 200;
 
@@ -57,6 +57,13 @@ const RULES = GROUPS.map(({ templates, conversion, hasParameters }) => {
   return { names, source, pattern: new RegExp(source), replacement };
 });
 
+/**
+ * A call that no rule has replaced gets a name that Helm does not know. The pinned copy then fails, where it
+ * would otherwise pass a random value off as a constant.
+ */
+const UNPINNED_CALL = new RegExp(String.raw`^(${BEFORE_NAME})(?:${NAMES.join("|")}|tpl)\b`);
+const UNKNOWN_NAME = "lockstepUnpinned";
+
 export const ACTIONS = new RegExp(COMMENT_OR_ACTION, "g");
 const REPLACED_NAME = new RegExp(String.raw`[\s(|={](?:${NAMES.join("|")}|tpl)\b`);
 const RANDOM_CALL = new RegExp(String.raw`${BEFORE_NAME}(?:${NAMES.join("|")})\b`);
@@ -85,7 +92,7 @@ export function pinCalls(template: string): string {
       if (rule === undefined) break;
       result = result.replace(rule.pattern, rule.replacement);
     }
-    return result;
+    return result.replace(UNPINNED_CALL, `$1${UNKNOWN_NAME}`);
   });
 }
 
@@ -102,7 +109,8 @@ function renderTplHelpers(): Readonly<Record<string, string>> {
     const replace = `{{ $new = regexReplaceAll ${JSON.stringify(source)} $new ${goReplacement} }}`;
     return `{{ if regexMatch "[^.](?:${names})" $new }}${replace}{{ end }}`;
   });
-  const repeat = '{{ if eq $new . }}{{ . }}{{ else }}{{ include "lockstep.action" $new }}{{ end }}';
+  const finish = `{{ regexReplaceAll ${JSON.stringify(UNPINNED_CALL.source)} . "\${1}${UNKNOWN_NAME}" }}`;
+  const repeat = `{{ if eq $new . }}${finish}{{ else }}{{ include "lockstep.action" $new }}{{ end }}`;
   const pinPiece = `{{ if ${hasName} }}{{ include "lockstep.action" . }}{{ else }}{{ . }}{{ end }}`;
   return {
     tpl: '{{ tpl (include "lockstep.text" (first .)) (last .) }}',
@@ -111,11 +119,14 @@ function renderTplHelpers(): Readonly<Record<string, string>> {
   };
 }
 
-/** The template file that defines what `pinCalls` refers to. */
-export function renderPinnedHelpers(set: PinSet): string {
+/**
+ * The template file that defines what `pinCalls` refers to.
+ * @param onCall What each stand-in does first.
+ */
+export function renderPinnedHelpers(set: PinSet, onCall = signal("called")): string {
   const standIns = pinnedGroupsOf(set)
     .flatMap(({ templates }) => Object.entries(templates))
-    .map(([name, template]) => [name, signal("called") + template]);
+    .map(([name, template]) => [name, onCall + template]);
   return [...standIns, ...Object.entries(renderTplHelpers())]
     .map(([name, template]) => `{{ define "lockstep.${name}" }}${template}{{ end }}\n`)
     .join("");

@@ -1,5 +1,4 @@
-import { expect, onTestFinished, test, vi } from "vitest";
-import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { expect, onTestFinished, test } from "vitest";
 import { countByteWork } from "../../../support/agent/byte-work.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -8,25 +7,6 @@ import { largeCrd } from "../../../support/manifests/large-crd.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
-
-/** Counts the calls of `JSON.parse` and `JSON.stringify` on this thread whose JSON is large and has the text. */
-async function countJsonCalls(text: string, work: () => Promise<object>): Promise<JsonObject> {
-  const [parse, stringify] = [vi.spyOn(JSON, "parse"), vi.spyOn(JSON, "stringify")];
-  function count(texts: readonly unknown[]): number {
-    return texts.filter((each) => String(each).length > 16_384 && String(each).includes(text))
-      .length;
-  }
-  try {
-    return {
-      ...(await work()),
-      parses: count(parse.mock.calls.map(([each]) => each)),
-      serializations: count(stringify.mock.results.map(({ value }) => value)),
-    };
-  } finally {
-    parse.mockRestore();
-    stringify.mockRestore();
-  }
-}
 
 describeReal("a large CRD", () => {
   test("the cost of a commit to its schema", async () => {
@@ -38,11 +18,9 @@ describeReal("a large CRD", () => {
     await stack.commit(manifestFiles(largeCrd(group, "second description")));
     const mark = await auditMark();
 
-    const counts = await countJsonCalls("second description", async () =>
-      countByteWork("second description", async () => {
-        expect((await stack.sync()).inSync).toBe(true);
-      }),
-    );
+    const counts = await countByteWork("second description", async () => {
+      expect((await stack.sync()).inSync).toBe(true);
+    });
 
     const entries = await auditSince(mark, { user: stack.user.name, includesRevisions: true });
     const crdRequests = entries.filter(({ resource }) => resource === "customresourcedefinitions");
@@ -55,6 +33,12 @@ describeReal("a large CRD", () => {
     // The revision is stored once. How often the state is stored depends on time, so tests with a fake clock count that.
     expect(entries.filter(({ resource }) => resource === "secrets")).toHaveLength(1);
     // One serialization is for the roles that the test installs.
-    expect(counts).toEqual({ parses: 1, serializations: 13, digests: 9, compressions: 1 });
+    expect(counts).toEqual({
+      parses: 1,
+      serializations: 12,
+      copies: 2,
+      digests: 8,
+      compressions: 1,
+    });
   });
 });

@@ -14,6 +14,8 @@ import {
 
 const BLOCK = '{{ block "unused" . }}{{ end }}';
 
+const DEEP_CALL = `randAlpha ${"(".repeat(13)}20${")".repeat(13)}`;
+
 const CLUSTER = {
   kubeVersion: "v1.33.2",
   apiVersions: ["v1", "v1/Secret", "v1/Node", "apps/v1", "apps/v1/Deployment"],
@@ -120,6 +122,16 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       ]);
       const log = await readFile(join(bin, "helm.log"), "utf8");
       expect(log).toBe(`version\n${"template\n".repeat(count)}`);
+    },
+  );
+
+  test.each([DEEP_CALL, `tpl "{{ ${DEEP_CALL} }}" .`])(
+    "a call that cannot be pinned is still recognized as random: %s",
+    async (call) => {
+      const helpers = { "app/templates/_helpers.tpl": `${BLOCK}{{ lookup "v1" "Node" "" "a" }}` };
+      const { files } = await render({ ...chartPrinting(call), ...helpers });
+      const [{ text, pinnedTexts = [text] }] = files;
+      expect(pinnedTexts).not.toContain(text);
     },
   );
 

@@ -122,7 +122,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     const [outputs, expected] = [combined, separate].map(({ files }) =>
       files.map(({ path, text, pinnedTexts }) => [path, pinnedTexts ?? text, text.length]),
     );
-    expect([combined.errors, combined.starts, separate.starts]).toEqual([[], 1, 3]);
+    expect([combined.errors, combined.starts, separate.starts]).toEqual([[], 1, 4]);
     expect(outputs).toEqual(expected);
     expect(combined.files.filter(({ pinnedTexts }) => pinnedTexts)).toHaveLength(3);
   });
@@ -144,7 +144,13 @@ test.each<[string, string, Files]>([
   ],
 ])("a chart that %s is pinned in processes of their own", async (_, call, moreFiles) => {
   const { files, starts } = await renderCounting("helm", { ...chartPrinting(call), ...moreFiles });
-  expect([fieldsOf(files[0], 1)[0].slice(1), starts]).toEqual([["qqq", "zzz"], 3]);
+  expect([fieldsOf(files[0], 1)[0].slice(1), starts]).toEqual([["qqq", "zzz"], 4]);
+});
+
+test("a chart without cluster access takes one run if it calls none of its random functions", async () => {
+  const files = { ...chartPrinting('or "given" (randAlpha 3)'), ...SEPARATELY };
+  const { objects, starts } = await renderCounting("helm", files);
+  expect([objects[0].data.f0, starts]).toEqual(["given", 1]);
 });
 
 test("a hash is pinned to a word that changes with its arguments only", async () => {
