@@ -101,6 +101,8 @@ export class Reconciler {
       onVanished: () => this.relist(),
       onRefusal: (refusal) => this.#status.showStateRefusal(refusal),
       isProvisional: () => this.holds.project.isProvisional,
+      needsReset: (commit) =>
+        commit === this.source.tip && this.errors.get("source")?.code === "behind-cluster",
     });
     this.source = new SourceTracker(setup, {
       requests: this.requests,

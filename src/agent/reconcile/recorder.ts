@@ -3,11 +3,7 @@ import { recordData } from "../../core/plan/data/uses.ts";
 import { listMemberOrphans } from "../../core/plan/model/plan.ts";
 import { listConfirmedOrphans } from "../../core/plan/policy/confirmation.ts";
 import { type ApplySetScope, scopeOf, unionScopes } from "../../core/state/inventory/apply-set.ts";
-import {
-  isSameStoredState,
-  type StoredState,
-  withRevision,
-} from "../../core/state/objects/state-config-map.ts";
+import { isSameStoredState, type StoredState } from "../../core/state/objects/state-config-map.ts";
 import { renderStatusText, saysInSync } from "../../core/state/records/stored-status.ts";
 import { atCommit } from "../../core/state/status/named-commit.ts";
 import type { DriftStatus, StackStatus } from "../../core/state/status/status-document.ts";
@@ -186,7 +182,7 @@ export class Recorder {
         ...urgentFields,
         ...fights,
         ...this.#deferrableFields(newest),
-        ...(pass && withRevision(newest, revision)),
+        ...(pass && state.withRevision(newest, revision)),
       }),
     );
   }

@@ -87,6 +87,8 @@ export interface StateHooks {
   /** A write was refused, or has succeeded after that. */
   readonly onRefusal?: (refusal: ClusterError | undefined) => void;
   readonly isProvisional?: () => boolean;
+  /** Whether this commit is the tip, and waits for `--confirm-reset`. */
+  readonly needsReset?: (commit: string) => boolean;
 }
 
 /** Reads, caches and writes a stack's state ConfigMap. Async methods throw `ClusterError`. */
@@ -349,7 +351,7 @@ export class StateStore {
       isAllowed = mayWrite();
       if (!isAllowed) return {};
       return {
-        ...withRevision(newest, revision),
+        ...this.withRevision(newest, revision),
         ...withJobResults(newest, jobs),
         ...Object.fromEntries(WRITE_AHEAD_KEYS.map((key) => [key, given[key] ?? newest[key]])),
         scope: unionScopes(newest.scope, scope ?? newest.scope),
@@ -357,6 +359,11 @@ export class StateStore {
     });
     this.#writeAheadCount += 1;
     return isAllowed;
+  }
+
+  /** The fields that record a pass's revision. They leave a reset that a user has confirmed during the pass. */
+  withRevision(newest: StoredState, revision: string): Partial<StoredState> {
+    return this.#hooks.needsReset?.(newest.revision) ? {} : withRevision(newest, revision);
   }
 
   /** Adds kinds that may have members. The next write stores them. */

@@ -6,6 +6,7 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { loseLease } from "../../../support/agent/leadership.ts";
 import { liveValue, setStateText, stateText } from "../../../support/agent/pins.ts";
+import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const OWN = "git.example/team/stack";
 
@@ -66,6 +67,18 @@ test.each([
   expect(liveValue(next.cluster, "shop/a")).toBe(value);
   expect(next.reconciler.status.refusals).toEqual([]);
   expect(stateText(next.cluster, "shop", "repository")).toBe(OWN);
+});
+
+test("a pass that began before --confirm-reset does not undo it", async () => {
+  const next = await openAfter("other.example/stack", ["3"]);
+  await sync(next);
+  const command = openFakeStack({ reuseFrom: next, term: undefined });
+  await confirmReset(command.reconciler, next.source.tip);
+  // Its state is outdated, and it has a revert to store.
+  next.cluster.remove(keyFrom("ConfigMap/shop/a"));
+  await next.reconciler.pass();
+  expect(liveValue(next.cluster, "shop/a")).toBe("2");
+  expect(stateText(next.cluster, "shop", "revision")).toBe(next.source.tip);
 });
 
 test("another repository changes, adds and removes no child, until its parent is confirmed", async () => {
