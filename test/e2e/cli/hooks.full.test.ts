@@ -30,7 +30,7 @@ describeReal("webhooks in a running agent", () => {
       async () => (await fetch(`${workspace.probesUrl}/readyz`)).ok,
     );
     expect(agent.output()).toContain(
-      `listening for webhooks at http://127.0.0.1:${firstPort}/hooks/git`,
+      `listening for Git webhooks at http://127.0.0.1:${firstPort}/hooks/git`,
     );
 
     const headers = gitlabHeaders(SECRET);

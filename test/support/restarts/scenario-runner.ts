@@ -177,25 +177,25 @@ async function settle(run: Run): Promise<void> {
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has converged",
-    async () => isInSyncWithNoRestartDue(stack.reconciler.status) && (await hasCaughtUp(stack)),
+    async () => isSettled(stack.reconciler.status) && (await hasCaughtUp(stack)),
     { timeoutMs: SETTLE_TIMEOUT_MS },
   );
 }
 
 async function hasStoppedWriting(stack: TestStack): Promise<boolean> {
   const { writes } = await stack.pass();
-  if (!isInSyncWithNoRestartDue(stack.reconciler.status) || !(await hasCaughtUp(stack))) {
+  if (!isSettled(stack.reconciler.status) || !(await hasCaughtUp(stack))) {
     return false;
   }
   const secondPass = await stack.pass();
-  return isInSyncWithNoRestartDue(secondPass) && secondPass.writes === writes;
+  return isSettled(secondPass) && secondPass.writes === writes;
 }
 
-function isInSyncWithNoRestartDue({ inSync, objects }: StackStatus): boolean {
-  const isRestartDue = objects.some(({ conditions }) =>
-    conditions.some(({ type }) => type === "RestartDue"),
-  );
-  return inSync && !isRestartDue;
+/** A source that changes after it has lost its label keeps the stack out of sync, and restarts nothing. */
+function isSettled({ inSync, objects }: StackStatus): boolean {
+  const types = objects.flatMap(({ conditions }) => conditions.map(({ type }) => type));
+  const isReady = objects.every(({ phase }) => phase === "Ready");
+  return (inSync || (isReady && types.includes("RestartMissed"))) && !types.includes("RestartDue");
 }
 
 async function compareTemplateCounts(
