@@ -381,7 +381,7 @@ describe.runIf(IS_SOAK)("on Gitea", () => {
       // Each error in the comment is a list item that starts in bold.
       expect(linesWith("- **", await shop.previewOf(pull))).toEqual([
         expect.stringMatching(
-          `Missing permission.*list secrets.*list services.*lockstep install --ref ${pull.head}`,
+          `Missing permission.*list secrets.*patch services.*lockstep install --ref ${pull.head}`,
         ),
       ]);
       await install("--ref", pull.head);

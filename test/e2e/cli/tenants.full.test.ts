@@ -84,10 +84,8 @@ describeReal("limited rights", () => {
     await workspace.commit(manifestFiles(SKY, DB, WEB));
     const firstSync = await sync(workspace);
     expect([firstSync.code, firstSync.errors]).toEqual([0, ""]);
-    // `lints` lists the warnings, and `what` is the text of each.
-    expect(firstSync.stacks[0].lints.map(({ what }) => what)).toEqual([
-      expect.stringContaining("in other namespaces are not seen"),
-    ]);
+    // `lints` lists the warnings.
+    expect(firstSync.stacks[0].lints).toEqual([]);
 
     await admin().delete(addressIn(namespace, configMapManifest("lockstep-shop", {})));
     await commitFiles(workspace.repository, {
