@@ -248,7 +248,9 @@ export class RecordingClient {
 
 function agentOf({ url, ca }: KubeAddress): Agent {
   const cached = AGENTS.get(url);
-  const agent = cached ?? new Agent({ connect: { ca }, connections: CONNECTIONS_MAX });
+  // Over HTTP/2, Node.js joins the `Warning` headers of a response into one.
+  const agent =
+    cached ?? new Agent({ connect: { ca }, connections: CONNECTIONS_MAX, allowH2: false });
   if (cached === undefined) AGENTS.set(url, agent);
   return agent;
 }
