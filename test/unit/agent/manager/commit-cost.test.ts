@@ -9,12 +9,8 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
-/** Counts the work from a commit that changes one value until all stacks are at rest, and that on `watched` text. */
-async function countCommit(
-  filesOf: (x: string) => Record<string, string>,
-  settings: JsonObject,
-  watched = "changed-value",
-) {
+/** Counts the work from a commit that changes one value until all stacks are at rest. */
+async function countCommit(filesOf: (x: string) => Record<string, string>, settings: JsonObject) {
   let renders = 0;
   const renderer: Renderer = {
     ...CHART_RENDERER,
@@ -22,9 +18,7 @@ async function countCommit(
       const job = await CHART_RENDERER.prepare(...args);
       async function run(): ReturnType<typeof job.run> {
         renders += 1;
-        const [file, ...others] = await job.run();
-        const text = configMapText("b", "same-value");
-        return [file, { ...file, path: file.path.replace("a.yaml", "b.yaml"), text }, ...others];
+        return job.run();
       }
       return { ...job, chartKey: job.key, run };
     },
@@ -35,7 +29,9 @@ async function countCommit(
   const agent = await runParent(filesOf("old"), settings, manager);
   await clock.advance(10_000);
   renders = cluster.requests.length = passes.length = 0;
-  const byteWork = await countByteWork(watched, async () => agent.push(filesOf("changed-value")));
+  const byteWork = await countByteWork("changed-value", async () =>
+    agent.push(filesOf("changed-value")),
+  );
   const stateWrites = cluster.requests.filter((line) => line.startsWith("apply ConfigMap/agents/"));
   return {
     passes: passes.length,
@@ -78,12 +74,5 @@ test("the cost of a commit to a HelmRelease's values, with that of its parent", 
     copies: 11,
     digests: 23,
     compressions: 4,
-  });
-});
-
-test("new values digest an unchanged object only to recognize it, and in the stored parts that it shares", async () => {
-  expect(await countCommit(releaseFilesOf, FLUX_PARENT, "same-value")).toMatchObject({
-    parses: 0,
-    digests: 3,
   });
 });

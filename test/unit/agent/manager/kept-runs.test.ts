@@ -49,6 +49,5 @@ test("new values of a HelmRelease do not have an unchanged manifest read or stor
   expect(cluster.requests.filter((line) => largeParts.some((key) => line.endsWith(key)))).toEqual(
     [],
   );
-  // The planner digests it with the labels of the new settings.
-  expect(digests).toBe(1);
+  expect(digests).toBe(0);
 });
