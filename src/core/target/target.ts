@@ -34,7 +34,7 @@ export type Target<Revision> = TargetChoice<Revision> & {
   readonly isCurrent: boolean;
   /** Which writes may be sent. A tip that is still being read may make all but reverts obsolete. */
   readonly writes: "all" | "reverts" | "none";
-  /** False for a last good revision until this process has read Git, which may have the orphans again. */
+  /** False for a last good revision unless it is of the tip. An unread or invalid tip may have the orphans again. */
   readonly mayPrune: boolean;
   /** A stack is in sync only if this is `newest`. `deciding`: a newer revision may be on its way. */
   readonly freshness: "newest" | "deciding" | "behind";
@@ -71,7 +71,7 @@ export function chooseTarget<Revision extends { readonly commit: string }>(
     isCurrent: writes === "all",
     // A stack that is resumed meanwhile chooses again first, because its windows may hold it then.
     writes: findHold(holds, "suspension") ? "none" : writes,
-    mayPrune: choice.kind !== "last-good" || facts.tip.commit !== "",
+    mayPrune: choice.kind !== "last-good" || facts.isNewestTip,
     freshness: isDeciding(facts, ownPin) ? "deciding" : findFreshness(choice, facts, status),
     pin,
     isRollback: pin.rolledBackAt !== undefined,

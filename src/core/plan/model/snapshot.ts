@@ -314,7 +314,7 @@ export interface Snapshot {
    * objects.
    */
   readonly unparsed: readonly string[];
-  /** Whether this is the last good revision, and Git has not been read since the agent started. */
+  /** Whether this is the last good revision, and the tip is invalid or has not been read. */
   readonly isSourceUnread?: boolean;
   readonly operatorResources?: OperatorResources;
   /** All live autoscalers in the stack's namespaces, including those outside the stack. */

@@ -56,7 +56,7 @@ export const PRUNE_HOLDS = {
   InCycle: ({ detail }: With<"detail">) =>
     `will be pruned with the rest of the dependency cycle ${detail}`,
   SourceUnread: () =>
-    "Git has not been read since the agent started, and may still define this object",
+    "the newest commit is invalid or has not been read, and may still define this object",
   UnparsedFile: ({ name }: With<"name">) =>
     `${name} was not read and may still define this object; fix it, or list it in .lockstepignore`,
   OrphanUnreadable: ({ quote }: With<"quote">) => `it cannot be read (${quote})`,

@@ -131,7 +131,7 @@ describe("after a restart", () => {
     agent.cluster.put({ ...live, metadata: { ...objectAt(live, "metadata"), uid: "left" } });
     await agent.restart();
     await agent.wait();
-    expect(JSON.stringify(agent.statusOf("web").orphans)).toContain("Git has not been read");
+    expect(agent.statusOf("web").orphans).toMatchObject([{ why: { code: "SourceUnread" } }]);
     agent.git.error = undefined;
     await agent.push({ "README.md": "back" });
     await agent.wait();

@@ -138,10 +138,11 @@ test.each([
   expect(findNextLookTime(holds, 1_000)).toBe(atMs);
 });
 
-test("nothing is pruned until the process has read Git, except by a rollback", () => {
+test("nothing is pruned while the tip is unread or invalid, except by a rollback", () => {
   const unread = lastGood("unreadable", "");
-  const facts = [unread, lastGood("unreadable"), { ...unread, ...rolledBack(ROLLBACK) }];
-  expect(facts.map((each) => choose(each).mayPrune)).toEqual([false, true, true]);
+  const outage = { tip: { commit: "new", state: "unreadable" } };
+  const facts = [unread, lastGood("invalid"), outage, { ...unread, ...rolledBack(ROLLBACK) }];
+  expect(facts.map((each) => choose(each).mayPrune)).toEqual([false, false, true, true]);
 });
 
 test("a child is behind while its parent holds a commit that cannot be compared", () => {
