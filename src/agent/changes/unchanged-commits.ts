@@ -101,7 +101,10 @@ export class UnchangedCommits {
 
   /** Reads the commits between `base` and `tip` whose message matches, and the children whose declaration has changed since each. */
   async readHeld(base: string, tip: string, matches: (message: string) => boolean): Promise<void> {
-    const changes = this.#listChanges(tip).filter((each) => each.objects ?? !isRejected(each));
+    // Only a child's own log tells whether a change of its files has changed it.
+    const changes = this.#listChanges(tip)
+      .filter(({ only }) => only !== "children")
+      .filter((each) => each.objects ?? !isRejected(each));
     const held = [];
     const changed: string[] = [];
     for (const { id, message } of await this.readRecent(tip)) {
