@@ -5,6 +5,7 @@ import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
+import type { ActiveRevision } from "../target/tracker.ts";
 import { commitFor, type ParentRecord } from "./parent-record.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -76,11 +77,24 @@ export function findUntouched(
     if (child.source.active?.desired.revision !== commit || mayTouch(child, changes)) continue;
     // With `children.folders`, a new folder declares a new descendant.
     if ((children?.folders.length ?? 0) > 0) continue;
-    const followerCount = listFollowers(name, family).length;
-    if (followerCount > 0 && findUntouched(name, changes, family).size < followerCount) continue;
-    untouched.set(name, commit);
+    if (!mayTouchFollowers(name, child.source.active, changes, family)) untouched.set(name, commit);
   }
   return untouched;
+}
+
+/** Until a parent has passed on its commit, its children have the paths of their earlier declarations. */
+function mayTouchFollowers(
+  parent: string,
+  { declarations, desired }: ActiveRevision,
+  changes: CommitChanges,
+  family: Family,
+): boolean {
+  const followerCount = listFollowers(parent, family).length;
+  if (followerCount === 0 && !declarations?.children.length) return false;
+  return (
+    family.recordOf(parent).commit !== desired.revision ||
+    findUntouched(parent, changes, family).size < followerCount
+  );
 }
 
 /** One commit of a push may undo another, and a child's log must have both. */

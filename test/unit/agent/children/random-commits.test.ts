@@ -13,6 +13,7 @@ const STACKS = ["prod", "a", "b", "db", "team", "web"] as const;
 type StackName = (typeof STACKS)[number];
 
 const STEP_COUNT = 14;
+const DELAY_MS_MAX = 200;
 
 /** The content of one commit. */
 interface CommitModel {
@@ -95,7 +96,8 @@ function valuesOf({ objects }: CommitModel): Record<string, string> {
 
 /**
  * Returns a check that each object's live value only moves forward through the commits. A deleted
- * object has no value.
+ * object has no value. Two stacks may both create an object that moves right after it was added, in either
+ * order, because an apply cannot require that its object is absent.
  */
 function createHistoryCheck(
   agent: Agent,
@@ -103,10 +105,13 @@ function createHistoryCheck(
   errors: string[],
 ): () => void {
   const commitIndexByObject = new Map<string, number>();
+  const createdAtMs = new Map<string, number>();
   return () => {
     const live = liveValues(agent);
     for (const name of new Set([...commitIndexByObject.keys(), ...Object.keys(live)])) {
-      const from = commitIndexByObject.get(name) ?? 0;
+      const ageMs = agent.clock.now() - createdAtMs.getOrInsert(name, agent.clock.now());
+      const maybeCreatedTwice = live[name] !== undefined && ageMs < DELAY_MS_MAX;
+      const from = maybeCreatedTwice ? 0 : (commitIndexByObject.get(name) ?? 0);
       const commitIndex = history.findIndex(
         ({ objects }, index) => index >= from && objects.get(name)?.value === live[name],
       );
@@ -117,7 +122,14 @@ function createHistoryCheck(
   };
 }
 
-const SEEDS = Array.from({ length: suiteSize({ sample: 4, soak: 150 }) }, (_, index) => index);
+/**
+ * In 110, a grandchild gets a new folder, which the next commit changes at once. In 148, an object returns to its
+ * stack in an invalid commit.
+ */
+const SEEDS = suiteSize({
+  sample: [0, 1, 110, 148],
+  soak: Array.from({ length: 150 }, (_, index) => index),
+});
 
 test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i", async (seed) => {
   const random = seededRandom(seed);
@@ -139,7 +151,7 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
   const checkHistory = createHistoryCheck(agent, history, errors);
   async function checkAndMaybeDelay(): Promise<void> {
     checkHistory();
-    if (random.chance(0.1)) await pause(clock, random.int(200));
+    if (random.chance(0.1)) await pause(clock, random.int(DELAY_MS_MAX));
   }
   function commit(next: CommitModel): void {
     const deletions = Object.keys(filesOf(git)).map((path) => [path, null] as const);
