@@ -58,12 +58,12 @@ test("a program sees only its inputs, in a private folder that is then removed",
 test.each<[string, Files, string, number]>([
   ["a kustomization", APP, "app/a.yaml", 1],
   ["a chart", { ...chart("app", "words"), "app/.helmignore": "*.md" }, "app/values.yaml", 1],
-  // The script prints nothing, so the attempt to combine the three renders is followed by each alone.
+  // The script prints nothing, so the attempt to combine the three renders is followed by a pinned copy.
   [
     "a chart with a random call",
     { ...chart("app", "words"), "app/.helmignore": "*.md", "app/templates/a.yaml": "{{ now }}" },
     "app/values.yaml",
-    4,
+    2,
   ],
 ])("%s is rendered again only when an input changes", async (_, files, input, startsPerRender) => {
   const { render, starts } = await openScriptedStack("");
