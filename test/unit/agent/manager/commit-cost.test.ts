@@ -8,6 +8,7 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { FLUX_PARENT, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
+import { largeCrd } from "../../../support/manifests/large-crd.ts";
 
 /** Counts the work from a commit that changes one value until all stacks are at rest. */
 async function countCommit(filesOf: (x: string) => Record<string, string>, settings: JsonObject) {
@@ -27,11 +28,19 @@ async function countCommit(filesOf: (x: string) => Record<string, string>, setti
   manager.hooks.renderers = [renderer, ...PLAIN_RENDERERS];
   const { clock, cluster, passes } = manager;
   const agent = await runParent(filesOf("old"), settings, manager);
+  // The fake cluster has no controller that establishes a CRD.
+  const conditions = ["NamesAccepted", "Established"].map((type) => ({ type, status: "True" }));
+  for (const object of cluster.objects.values()) {
+    if (object["kind"] === "CustomResourceDefinition") {
+      cluster.put({ ...object, status: { conditions } });
+    }
+  }
   await clock.advance(10_000);
   renders = cluster.requests.length = passes.length = 0;
   const byteWork = await countByteWork("changed-value", async () =>
     agent.push(filesOf("changed-value")),
   );
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
   const stateWrites = cluster.requests.filter((line) => line.startsWith("apply ConfigMap/agents/"));
   return {
     passes: passes.length,
@@ -57,6 +66,14 @@ test("the cost of a commit to one object", async () => {
     digests: 7,
     compressions: 1,
   });
+});
+
+test("the passes and state writes of a commit to a large CRD", async () => {
+  const counts = await countCommit(
+    (x) => ({ "clusters/prod/crd.yaml": JSON.stringify(largeCrd("test.example", x)) }),
+    { children: undefined },
+  );
+  expect(counts).toMatchObject({ passes: 3, requests: 6, stateWrites: 3 });
 });
 
 function releaseFilesOf(x: string): Record<string, string> {
