@@ -361,7 +361,7 @@ export class StateStore {
     return isAllowed;
   }
 
-  /** The fields that record a pass's revision. They leave a reset that a user has confirmed during the pass. */
+  /** The fields that record a pass's revision. None if a user has confirmed a reset during the pass. */
   withRevision(newest: StoredState, revision: string): Partial<StoredState> {
     return this.#hooks.needsReset?.(newest.revision) ? {} : withRevision(newest, revision);
   }

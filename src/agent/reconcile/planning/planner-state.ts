@@ -402,7 +402,7 @@ export class PlannerState {
       unparsed: active.skippedInputs.flatMap(({ where, fault }) => (fault === null ? [] : [where])),
       unprovenOrphans: this.#provenance.deferUnproven(cache.orphans),
       staleState: orRefusal(staleState, state.refusedStack),
-      isSourceUnread: !mayPrune,
+      isTipUnknown: !mayPrune,
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: holds.suspension !== undefined,

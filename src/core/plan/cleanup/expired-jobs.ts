@@ -50,12 +50,12 @@ export function withJobExpiry(plan: OrphanPlan, { snapshot }: PlanContext): Orph
 
 /** Such a Job is the only record that it has run. */
 function mayStillBeDeclared({ movingTo, ref }: OrphanPlan, snapshot: Snapshot): boolean {
-  const { desired, isRollback, isSourceUnread, mayBeBehind, unparsed } = snapshot;
+  const { desired, isRollback, isTipUnknown, mayBeBehind, unparsed } = snapshot;
   return (
     movingTo !== undefined ||
     unparsed.length > 0 ||
     desired.skipped?.has(objectKey(ref.id)) === true ||
-    [isRollback, isSourceUnread, mayBeBehind].includes(true)
+    [isRollback, isTipUnknown, mayBeBehind].includes(true)
   );
 }
 

@@ -315,7 +315,7 @@ export interface Snapshot {
    */
   readonly unparsed: readonly string[];
   /** Whether this is the last good revision, and the tip is invalid or has not been read. */
-  readonly isSourceUnread?: boolean;
+  readonly isTipUnknown?: boolean;
   readonly operatorResources?: OperatorResources;
   /** All live autoscalers in the stack's namespaces, including those outside the stack. */
   readonly autoscalers: {

@@ -44,7 +44,7 @@ export function listConfirmedOrphans(
 ): readonly string[] | undefined {
   const isPaused =
     snapshot.family?.removal?.isUndecided === true ||
-    snapshot.isSourceUnread === true ||
+    snapshot.isTipUnknown === true ||
     snapshot.unparsed.length > 0 ||
     snapshot.isSuspended === true ||
     snapshot.rules.modeOverride !== undefined;

@@ -141,8 +141,14 @@ test.each([
 test("nothing is pruned while the tip is unread or invalid, except by a rollback", () => {
   const unread = lastGood("unreadable", "");
   const outage = { tip: { commit: "new", state: "unreadable" } };
-  const facts = [unread, lastGood("invalid"), outage, { ...unread, ...rolledBack(ROLLBACK) }];
-  expect(facts.map((each) => choose(each).mayPrune)).toEqual([false, false, true, true]);
+  const facts = [
+    unread,
+    lastGood("invalid"),
+    lastGood("unreadable"),
+    outage,
+    { ...unread, ...rolledBack(ROLLBACK) },
+  ];
+  expect(facts.map((each) => choose(each).mayPrune)).toEqual([false, false, false, true, true]);
 });
 
 test("a child is behind while its parent holds a commit that cannot be compared", () => {
