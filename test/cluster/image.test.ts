@@ -37,7 +37,8 @@ test("the image has every program, and the package's files in /app", async (cont
 
   const packed = await run(["npm", "pack", "--dry-run", "--json"], { cwd: ROOT });
   const expected: string[] = JSON.parse(packed)[0].files.map((file) => file.path);
-  const list = "find /app -path /app/node_modules -prune -o -type f -printf '%P\\n'";
+  const generated = "-path /app/node_modules -prune -o -path /app/compile-cache -prune";
+  const list = `find /app ${generated} -o -type f -printf '%P\\n'`;
   const found = await cluster.shell(pod, list);
   expect(found.trim().split("\n").toSorted()).toEqual(expected.toSorted());
   expect(await cluster.shell(pod, "find /app ! -readable")).toBe("");

@@ -237,11 +237,7 @@ async function renamedDatabase(stack: IncidentStack, expect: ExpectStatic) {
 
     const rollback = await stack.lockstep("rollback", `--to ${first} --yes --timeout 40s`);
     expect(rollback.code, rollback.output).not.toBe(0);
-    await stack.waitFor("the rollback holds the earlier database", async () =>
-      (await stack.status())?.objects.some(({ blockers }) =>
-        blockers?.some(({ reason }) => reason === "SharedService"),
-      ),
-    );
+    await untilHeld(stack, "SharedService");
     // Each write has its own connection, for which the Service chooses a pod.
     for (let order = 0; order < 10; order += 1) {
       await sql(service, `insert into orders values ('${order}')`);
@@ -253,10 +249,20 @@ async function renamedDatabase(stack: IncidentStack, expect: ExpectStatic) {
     expect(status?.rollout).not.toBe("complete");
 
     await cluster.kubectl(["-n", namespace, "scale", "statefulset/pg", "--replicas=0"]);
+    const { confirm } = await untilHeld(stack, "ProbableMove");
+    await stack.lockstep("sync", `--confirm-prune ${confirm}`);
     await stack.runs("db", "15");
     expect(await stack.podsOf("pg")).toEqual([]);
     expect(await stack.uidOf("v1", "PersistentVolumeClaim", "data-pg-0")).toBeDefined();
   };
+}
+
+async function untilHeld(stack: IncidentStack, code: string) {
+  return stack.waitFor(`an object is held with ${code}`, async () =>
+    (await stack.status())?.objects
+      .flatMap(({ blockers }) => blockers ?? [])
+      .find(({ reason }) => reason === code),
+  );
 }
 
 /** A release succeeds, and then fails its readiness probe for good without an exit. */
