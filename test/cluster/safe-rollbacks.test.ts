@@ -249,19 +249,21 @@ async function renamedDatabase(stack: IncidentStack, expect: ExpectStatic) {
     expect(status?.rollout).not.toBe("complete");
 
     await cluster.kubectl(["-n", namespace, "scale", "statefulset/pg", "--replicas=0"]);
-    const { confirm } = await untilHeld(stack, "ProbableMove");
-    await stack.lockstep("sync", `--confirm-prune ${confirm}`);
+    await untilHeld(stack, "ProbableMove");
+    expect(await stack.uidOf("apps/v1", "StatefulSet", "db")).toBeUndefined();
+    expect(await stack.uidOf("v1", "PersistentVolumeClaim", "data-pg-0")).toBeDefined();
+
+    await cluster.kubectl(["-n", namespace, "delete", "pvc", "data-pg-0"]);
     await stack.runs("db", "15");
     expect(await stack.podsOf("pg")).toEqual([]);
-    expect(await stack.uidOf("v1", "PersistentVolumeClaim", "data-pg-0")).toBeDefined();
   };
 }
 
-async function untilHeld(stack: IncidentStack, code: string) {
-  return stack.waitFor(`an object is held with ${code}`, async () =>
-    (await stack.status())?.objects
-      .flatMap(({ blockers }) => blockers ?? [])
-      .find(({ reason }) => reason === code),
+async function untilHeld(stack: IncidentStack, code: string): Promise<void> {
+  await stack.waitFor(`an object is held with ${code}`, async () =>
+    (await stack.status())?.objects.some(({ blockers }) =>
+      blockers?.some(({ reason }) => reason === code),
+    ),
   );
 }
 
