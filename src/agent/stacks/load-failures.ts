@@ -20,9 +20,8 @@ export interface LoadFailure {
 }
 
 /**
- * Finds why a stack's manifests are not all known; `undefined` if it is valid or still loading. A
- * broken child or parent blocks the pruning of objects that may be moving to it. Any other broken
- * stack blocks all pruning.
+ * Finds why a stack's manifests are not all known; `undefined` if it is valid or still loading. It
+ * blocks the pruning of objects that may be moving to the stack, and all pruning if its files cannot be searched.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
   const view = reader.cachedViewOf(stack);
@@ -36,8 +35,15 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   // broken, so such a child does not count as a parent here.
   const countsAsParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   const isInvalid = code === "InvalidCommit" || stack.parent?.invalid !== undefined;
-  const isSearched = countsAsParent ? isInvalid : stack.parent !== undefined;
+  const isSearched = countsAsParent
+    ? isInvalid
+    : stack.parent !== undefined || (isInvalid && showsAllNames(stack, view));
   return isSearched ? { code, search: describeSearch(stack, reader) } : { code };
+}
+
+/** A stack that was never valid may have the wrong path, and a value from the cluster may be any name. */
+function showsAllNames({ helm, substitute }: StackConfig, { checkout }: SourceView): boolean {
+  return checkout !== undefined && !substitute?.from.length && !helm.valuesFrom?.length;
 }
 
 /** A stack that gets its commits from a broken Flux or Argo CD child is not just loading either. */
@@ -90,7 +96,7 @@ function describeHeld(
   return { input, origin: parent };
 }
 
-/** Where to search for the objects of a broken child or parent. */
+/** Where to search for the objects of a broken stack. */
 function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["search"] {
   const { invalid, sharesCommit = true } = stack.parent ?? {};
   const parent = reader.parentOf(stack) ?? stack;
@@ -147,7 +153,14 @@ function listNamespaces({ checkout }: SourceView): readonly string[] {
   return checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
 }
 
+/** A top-level stack is declared by its configuration, whose values may end up in names. */
 function findDeclarations(stack: StackConfig, reader: StackReader): readonly Declaration[] {
+  if (stack.parent === undefined) {
+    const { helm, kustomize = {}, name, substitute } = stack;
+    const { values, valuesFiles } = helm;
+    const spec = { kustomize, values, valuesFiles, vars: substitute?.vars ?? {} };
+    return [{ name, spec, file: "", where: "", problems: [] }];
+  }
   const parent = reader.parentOf(stack);
   const { children = [] } = (parent && reader.cachedViewOf(parent).checkout?.declarations) ?? {};
   return children.filter(({ name }) => name === stack.name);

@@ -30,8 +30,8 @@ export interface SourceView {
   /** Why the tip has no checkout; `undefined` if it has one, or is still loading. */
   readonly fault: LoadFault | undefined;
   /**
-   * For an ancestor whose window this stack is released from: the tip, and the stacks whose changes
-   * stay held. Absent while those are not known.
+   * For a parent that its window holds: the tip, and the stacks whose changes stay held. Absent while
+   * those are not known.
    */
   readonly held?: { readonly checkout: Checkout; readonly stacks: readonly string[] } | undefined;
 }
@@ -150,8 +150,8 @@ export class StackReader {
     const isParent = [active, tipRevision].some(
       (each) => (each?.declarations?.children.length ?? 0) > 0,
     );
-    const held = isAhead ? this.#findHeld(name, localStack) : undefined;
     if (isParent && !passesTipOn) {
+      const held = target.isRollback ? undefined : this.#findHeld(name, localStack);
       return { tip, checkout, isAtTip: false, fault: "Pinned", held };
     }
     const isTipKnown = tipRevision !== undefined && !errors.has("source");

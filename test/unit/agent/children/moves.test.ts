@@ -251,12 +251,6 @@ describe("a broken child", () => {
   });
 });
 
-test("a broken configured stack holds every prune, and says why", async () => {
-  const agent = await runProdAndInfra({ "apps/a/gone.yaml": configMapText("gone", "1") });
-  await agent.push({ "apps/a/gone.yaml": null, "infra/x.yaml": INVALID_MANIFEST });
-  expect(codesOf(agent.statusOf("a")?.orphans[0]?.why)).toBe("MayBeMoving(infra, InvalidCommit)");
-});
-
 test.each(["infra", "a"])(
   "stack %s prunes a moved object if the destination stack drops it before the takeover",
   async (from) => {
