@@ -88,6 +88,7 @@ const FAILURE_TEXTS: ReadonlyMap<string, string> = new Map([
   ["no-such-branch", "has no such branch"],
   ["no-such-tag", "has no matching tag"],
   ["throttled", "limits the rate of requests"],
+  ["behind-cluster", "does not continue the history that the cluster runs"],
 ]);
 
 /**

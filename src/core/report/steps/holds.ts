@@ -75,7 +75,7 @@ function adviseOnSuspension(name: string, inheritedFrom: string | undefined): Ad
 
 const CONFIRMATIONS = {
   prune: "to accept the loss, confirm the prune",
-  reset: "to deploy the older commit, confirm the reset",
+  reset: "to deploy this commit anyway, confirm the reset",
 } as const;
 
 /** The command is in the status already, beside the orphan or the error. */
