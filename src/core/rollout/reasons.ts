@@ -156,14 +156,14 @@ export const REASONS = {
   },
   SharedService: {
     label: "shares a Service",
-    cause: "A rollback would put a database behind the same Service as one that it keeps.",
-    nextStep: "Save the kept one's data and scale it to zero, or end the rollback.",
+    cause: "A rollback or its end would start a database behind the same Service as another.",
+    nextStep: "Save the data of the one that runs and scale it to zero, or return to its commit.",
     endsBy: "user",
     failsPreview: "always",
     becomesStalled: false,
     failureTitle: "Two databases behind one Service",
     message: ({ have }) =>
-      `the rollback keeps it for its data, and ${have}, which would split the writes. To go on, save its data and scale it to zero or delete it, or end the rollback with a fix or lockstep resume`,
+      `it still runs with its data, and ${have}, which would split the writes. To go on, save its data and scale it to zero or delete it. To keep using it, return to a commit that has it`,
   },
   VersionUnknown: {
     label: "reports no version",

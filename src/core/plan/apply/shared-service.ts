@@ -25,7 +25,7 @@ import { findLive } from "../model/snapshot.ts";
 import { hasClaim } from "../policy/claimed-data.ts";
 import { holdsData } from "../policy/data-loss.ts";
 
-/** A Service that selects both a database that a rollback keeps, and one in the commit that it returns to. */
+/** A Service that selects both a running database that has left Git, and one that Git brings back. */
 export interface SharedService {
   readonly service: ObjectId;
   readonly kept: JsonObject;
@@ -48,7 +48,10 @@ export function findSharedServices(
   context: PlanContext,
 ): readonly SharedService[] {
   const body = restored.wanted.expected;
-  if (context.snapshot.isRollback !== true || !storesData(body, context)) return [];
+  const isRollback = context.snapshot.isRollback === true;
+  // Otherwise a new database may be meant to join the old one, as a node group does.
+  const isBroughtBack = isRollback || (restored.live !== undefined && isStopped(restored));
+  if (!isBroughtBack || !storesData(body, context)) return [];
   if (restored.manifest.hook?.isTask === true || numberAt(body, "spec", "replicas") === 0) {
     return [];
   }
@@ -60,7 +63,8 @@ export function findSharedServices(
           [kept, body].every((each) => selects(selectorOf(service), each)),
         );
         const shared = { service: id, kept, restored, isSharedNow, isSharedAfter };
-        return isSharedNow || isSharedAfter ? [shared] : [];
+        // Outside a rollback, a new selector waits for ready pods, so the pods cannot wait for it.
+        return isSharedAfter || (isSharedNow && isRollback) ? [shared] : [];
       }),
     );
 }
@@ -90,7 +94,7 @@ export function explainSplitTraffic(orphan: JsonObject, context: PlanContext): s
   return undefined;
 }
 
-/** Whether the rollback has yet to start the workload's pods. */
+/** Whether the workload's pods are yet to be started. */
 export function isStopped({ live }: ObjectState): boolean {
   return live === undefined || numberAt(live, "spec", "replicas") === 0;
 }
@@ -125,8 +129,7 @@ function isWritableClaim(volume: Json): boolean {
 
 function selectKeptDatabase(key: ObjectKey, context: PlanContext): JsonObject | undefined {
   const orphan = selectOrphan(key, context);
-  const { isRollback, rules } = context.snapshot;
-  if (orphan === undefined || isRollback !== true || !holdsData(orphan, rules)) return undefined;
+  if (orphan === undefined || !holdsData(orphan, context.snapshot.rules)) return undefined;
   const hasPods =
     numberAt(orphan, "spec", "replicas") !== 0 || (statusCount(orphan, "replicas") ?? 0) > 0;
   return hasPods && storesData(orphan, context) ? orphan : undefined;

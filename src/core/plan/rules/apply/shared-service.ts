@@ -17,10 +17,10 @@ const GATE = { gate: "exists", origin: "structure:selector", want: "one database
 /**
  * Keeps a rollback from putting two databases behind one Service. It holds the database that the rollback would
  * start, or the Service whose selector would join two that run. If a replaced database still runs, it is held
- * too, so that the rollback does not count as complete.
+ * too, so that the rollback does not count as complete. After the rollback, it holds the one that was stopped for it.
  */
 export function checkSharedService({ item, context }: ObjectSubject): ApplyCheck {
-  if (context.snapshot.isRollback !== true || item.isKeptByRollback === true) return PASS;
+  if (item.isKeptByRollback === true) return PASS;
   const shared = findSharedServices(item, context);
   const first = shared.find(({ isSharedAfter }) => isSharedAfter) ?? shared[0];
   if (first !== undefined && isStopped(item)) return blockWith([blockerOf(first)], "event");

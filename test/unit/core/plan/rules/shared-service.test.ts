@@ -70,6 +70,13 @@ test.each<[string, Case, string]>([
   expect(holdsOf(each)).toEqual([hold]);
 });
 
+test("after a rollback, a database that was stopped for it stays stopped while the other one runs", () => {
+  const before = [OLD, database("new", { replicas: 0 }), BOTH];
+  expect(holdsOf({ git: [NEW, BOTH], before, isRollback: false })).toEqual([
+    "new SharedService old",
+  ]);
+});
+
 test("a rollback narrows a Service's selector before it creates the earlier database", () => {
   const git = [OLD, service("set: old")];
   const live = [NEW, BOTH].map((each) => appliedAt(each));
@@ -86,7 +93,19 @@ test("a rollback narrows a Service's selector before it creates the earlier data
 });
 
 test.each<[string, Case]>([
-  ["outside a rollback", { git: [OLD, BOTH], before: [NEW, BOTH], isRollback: false }],
+  ["if a commit adds a database", { git: [OLD, BOTH], before: [NEW, BOTH], isRollback: false }],
+  [
+    "if a commit replaces a database while its successor runs",
+    { git: [NEW, BOTH], before: [OLD, NEW, BOTH], isRollback: false },
+  ],
+  [
+    "if a commit starts a stopped database and gives it the Service",
+    {
+      git: [NEW, service("set: new")],
+      before: [OLD, database("new", { replicas: 0 }), BOTH],
+      isRollback: false,
+    },
+  ],
   [
     "behind different Services",
     { git: [OLD, service("set: old")], before: [NEW, service("set: new")] },
