@@ -75,7 +75,7 @@ function describeHeld(
       ({ spec }) => "children" in spec || textAt(spec, "source", "url") !== undefined,
     ) || stacks.some((each) => each.name !== parent.name && each.parent?.sharesCommit !== true);
   if (hasUnknownFiles || checkout.declarations?.isComplete !== true) return undefined;
-  const { paths, declarations } = searchInputOf(declared, parent);
+  const { paths, declarations } = searchInputOf([...declared, declareValues(parent)], parent);
   const namespaces = stacks.flatMap((each) => [
     each.namespace,
     ...listNamespaces(reader.cachedViewOf(each)),
@@ -153,14 +153,16 @@ function listNamespaces({ checkout }: SourceView): readonly string[] {
   return checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
 }
 
-/** A top-level stack is declared by its configuration, whose values may end up in names. */
+/** The settings that may end up in the names of a stack's objects, or of its children's. */
+function declareValues(stack: StackConfig): Declaration {
+  const { helm, kustomize = {}, name, substitute } = stack;
+  const { values, valuesFiles } = helm;
+  const spec = { kustomize, values, valuesFiles, vars: substitute?.vars ?? {} };
+  return { name, spec, file: "", where: "", problems: [] };
+}
+
 function findDeclarations(stack: StackConfig, reader: StackReader): readonly Declaration[] {
-  if (stack.parent === undefined) {
-    const { helm, kustomize = {}, name, substitute } = stack;
-    const { values, valuesFiles } = helm;
-    const spec = { kustomize, values, valuesFiles, vars: substitute?.vars ?? {} };
-    return [{ name, spec, file: "", where: "", problems: [] }];
-  }
+  if (stack.parent === undefined) return [declareValues(stack)];
   const parent = reader.parentOf(stack);
   const { children = [] } = (parent && reader.cachedViewOf(parent).checkout?.declarations) ?? {};
   return children.filter(({ name }) => name === stack.name);

@@ -49,7 +49,7 @@ export function findSharedServices(
 ): readonly SharedService[] {
   const body = restored.wanted.expected;
   const isRollback = context.snapshot.isRollback === true;
-  // Otherwise a new database may be meant to join the old one, as a node group does.
+  // A database that a commit adds may be meant to join the old one, as a node group does.
   const isBroughtBack = isRollback || (restored.live !== undefined && isStopped(restored));
   if (!isBroughtBack || !storesData(body, context)) return [];
   if (restored.manifest.hook?.isTask === true || numberAt(body, "spec", "replicas") === 0) {

@@ -3,6 +3,8 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 const GONE = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: gone, namespace: one } }";
+const SUBSTITUTED = GONE.replace("gone", '"${NAME}"').replace(": one", ': "${NS}"');
+const VARIABLES = { substitute: { vars: { NS: "one", NAME: "gone" } } };
 const REMOVAL = { "one/gone.yaml": null };
 const TYPO = "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: typo }\ndata: [";
 /** Denies rollouts from 00:17 to 00:22. The fake clock starts at 00:16:40. */
@@ -39,11 +41,8 @@ describe("a top-level stack with an invalid commit", () => {
     ["a sound file", {}, { "two/typo.yaml": TYPO, "two/gone.yaml": GONE }],
     [
       "a file that takes its names from the configuration",
-      { substitute: { vars: { NS: "one", NAME: "gone" } } },
-      {
-        "two/typo.yaml": TYPO,
-        "two/b.yaml": GONE.replace("gone", '"${NAME}"').replace(": one", ': "${NS}"'),
-      },
+      VARIABLES,
+      { "two/typo.yaml": TYPO, "two/b.yaml": SUBSTITUTED },
     ],
     [
       "a stack whose variables are in the cluster",
@@ -62,8 +61,8 @@ describe.each([
   ["without an override", "Change"],
   ["after an override for one child", "Fix\n\nLockstep-Override-Window: web"],
 ])("%s, a parent that a window holds", (_, message) => {
-  async function pushInFreeze(files) {
-    const agent = await runNeighbours({ prod: { windows: [FREEZE] } });
+  async function pushInFreeze(files, settings = {}) {
+    const agent = await runNeighbours({ prod: { windows: [FREEZE], ...settings } });
     await agent.push({ ...REMOVAL, "apps/web/a.yaml": configMapText("a", "2"), ...files }, message);
     await agent.clock.advance(60_000);
     expect(agent.statusOf("prod")?.window).toBeDefined();
@@ -72,6 +71,12 @@ describe.each([
 
   test("does not hold the prune of an object that no held stack mentions", async () => {
     expect((await pushInFreeze({})).deletes()).toEqual(["ConfigMap/one/gone"]);
+  });
+
+  test("holds an object that moves to a child which inherits its names", async () => {
+    expect((await pushInFreeze({ "apps/mail/b.yaml": SUBSTITUTED }, VARIABLES)).deletes()).toEqual(
+      [],
+    );
   });
 
   test.each(["clusters/prod", "apps/mail", "apps/web", "apps/new"])(
